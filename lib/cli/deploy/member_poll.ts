@@ -20,6 +20,8 @@ import type { Definition } from "../../operations/schedules/definition.ts";
 import { guardMs, runMs } from "../../operations/schedules/timing.ts";
 import { foldNames } from "../../model/views/name_list.ts";
 import type { TextOptions } from "../../model/views/text/table.ts";
+import { DEPLOYMENTS } from "../../operations/deployments/record.ts";
+import { askReceipts } from "../commands/entries.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { MemberLines } from "./member_lines.ts";
 import { listNames } from "./plan_output.ts";
@@ -110,7 +112,9 @@ export async function pollMembers<T extends { readonly type: string }>(
     const asked = await Promise.all(
       Array.from(groups, ([part, nodes]) => session.ask(nodes, makeQuery(order, part))),
     ).finally(cancel);
-    const members = patience.review(asked.flatMap(({ answers }) => answers), waits);
+    const answers = asked.flatMap((each) => each.answers);
+    if (order.query.prepares) await patience.findRefusals(answers);
+    const members = patience.review(answers, waits);
     const decision = decide(members, asked[0]!.view);
     waits = decision.type === "wait" ? (decision as Waiting).waits : [];
     memberLines?.print(members, waits, asked[0]!.view);
@@ -175,12 +179,27 @@ class Patience {
   readonly #lost = new Map<string, string>();
   /** The states that members have been in. Only a new one is progress, so a loop of repairs is none. */
   readonly #seen = new Set<string>();
+  /** The members that have refused the record of the deployment; absent until that matters. */
+  #refusing: readonly string[] | undefined;
   #progressAtMs: number;
 
   constructor(session: DeploymentSession, order: PollOrder) {
     this.#session = session;
     this.#order = order;
     this.#progressAtMs = session.context.clock.nowMs();
+  }
+
+  /** Finds out once whether a silent observer has refused the record. It will never report then. */
+  async findRefusals(answers: readonly MemberAnswer[]): Promise<void> {
+    const isSilent = ({ node, isUp, report }: MemberAnswer) =>
+      isUp && !report && this.#order.parts.get(node) === "observer";
+    if (this.#refusing !== undefined || !answers.some(isSilent)) return;
+    const { context, deployment: { id } } = this.#session;
+    const receipts = await untilAnswered(context, async () => {
+      const { entry } = await apiOf(context).entry(DEPLOYMENTS, id);
+      return entry && await askReceipts(context, entry);
+    });
+    this.#refusing = (receipts ?? []).filter((it) => it.state === "refused").map((it) => it.node);
   }
 
   review(answers: readonly MemberAnswer[], waits: readonly MemberWait[]): Participant[] {
@@ -237,6 +256,7 @@ class Patience {
 
   /** How long a member may give no answer. A detached action may restart the daemon, or reboot the member. */
   #findGraceMs({ node, isUp }: MemberAnswer, limitMs: number): number {
+    if (this.#refusing?.includes(node)) return 0;
     const { parts, definition: { checks = [] } = {} } = this.#order;
     const mayReturn = parts.get(node) === "stage" && checks.some(isDetached);
     const mayReboot = this.#last.get(node)?.isRepairing !== false && checks.some((it) => it.detach);

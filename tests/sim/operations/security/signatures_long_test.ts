@@ -299,6 +299,21 @@ Deno.test("a deploy stops before its first change if a member will refuse its ke
   assertStringIncludes((await must(n0, "tags set role=web -nodes n2 -sign ada")).text, "no longer");
 });
 
+Deno.test("a deploy does not wait for a member outside its target that refuses its key", async () => {
+  using world = await DaemonWorld.of(3, { settings: SETTINGS });
+  const [n0, n1, n2] = world.daemons;
+  await trust(world, "ada+bea", [n0, n1]);
+  await trust(world, "ada", [n2]);
+  // This makes n2 an observer of each deployment.
+  await must(n0, "schedule add site -file site.json -nodes n2 -every 1h -sign ada", {
+    file: { answers: { type: "command", command: "true" } },
+  });
+  const startMs = world.nowMs;
+  const deploy = "deploy app.json -nodes n0,n1 -yes -stage-delay 0s -sign bea -force";
+  const { text } = await must(n0, deploy, { file: repaired("motd") });
+  assert(world.nowMs - startMs < 10_000, text);
+});
+
 Deno.test("the commands that the web UI shows make its changes", async () => {
   using world = await DaemonWorld.of(2, { settings: SETTINGS });
   const [n0] = world.daemons;
