@@ -1,0 +1,33 @@
+import { assertEquals } from "@std/assert";
+import { MESSAGE_IDS } from "../unit_history.ts";
+import { SYSTEMD } from "./systemd.ts";
+
+/** Lists the numbers of ends of `a` and `b`, from a journal with these starts, and counts the calls. */
+async function countEnds(starts: readonly string[]) {
+  let calls = 0;
+  const journal = starts.map((UNIT, index) => (
+    {
+      UNIT,
+      MESSAGE_ID: MESSAGE_IDS.started,
+      INVOCATION_ID: `${index}`,
+      __REALTIME_TIMESTAMP: index,
+    }
+  ));
+  const inspect = (_script, { args }) => {
+    calls++;
+    const lines = Number(args.find((it) => it.startsWith("--lines=")).split("=")[1]);
+    const found = journal.filter(({ UNIT }) => args.includes(`UNIT=${UNIT}`)).slice(-lines);
+    return Promise.resolve({ code: 0, output: found.map((it) => JSON.stringify(it)).join("\n") });
+  };
+  const ends = await SYSTEMD.listEnds(["a", "b"], { host: { inspect } });
+  return { a: ends.get("a")?.length, b: ends.get("b")?.length, calls };
+}
+
+Deno.test("one reading of the journal gives each unit its own ends", async () => {
+  assertEquals(await countEnds(["a", "b", "a", "a"]), { a: 2, b: 0, calls: 1 });
+  assertEquals(await countEnds(["a"]), { a: 0, b: undefined, calls: 1 });
+});
+
+Deno.test("a unit with many messages hides no end of another one", async () => {
+  assertEquals((await countEnds(["a", "a", ...Array(300).fill("b")])).a, 1);
+});
