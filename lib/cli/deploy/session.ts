@@ -2,7 +2,7 @@
  * The client's hold on one deployment: it writes the record, renews the lease, and asks the members.
  * @module
  */
-import { STAGES_NOTED } from "../../operations/deployments/next_stages.ts";
+import { withNextStage } from "../../operations/deployments/next_stages.ts";
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
 import {
@@ -31,8 +31,6 @@ const RENEW_MS = DEPLOYMENT_LEASE_MS / 5;
 const RETRY_MS = 1_000;
 /** How long a client that ends waits for the release of its lease. */
 const RELEASE_MS = 2_000;
-/** The record names this many members of each stage. */
-const NODES_NOTED = 10;
 
 /** Someone else has changed or paused a schedule, so its deployment neither continues nor rolls it back. */
 export class Overtaken extends Error {
@@ -157,13 +155,10 @@ export class DeploymentSession implements AsyncDisposable {
     this.#deployment = deployment;
   }
 
-  /** Adds a stage to the record, for those who watch the deployment. */
+  /** Adds a stage to the record. */
   async noteStage(index: number, nodes: readonly string[]): Promise<void> {
     const { steps, state } = this.#deployment;
-    const { stages = [], ...step } = steps[index]!;
-    if (state === "aborted" || stages.length >= STAGES_NOTED) return;
-    const stage = { count: nodes.length, nodes: nodes.slice(0, NODES_NOTED) };
-    await this.write({ steps: steps.with(index, { ...step, stages: [...stages, stage] }) });
+    if (state !== "aborted") await this.write({ steps: withNextStage(steps, index, nodes) });
   }
 
   /** Tells the members without a baseline which failures must not keep them drained. */

@@ -88,7 +88,7 @@ export async function putEntry(
   } catch (error) {
     if (error instanceof UsageError) return badRequest(error.message, error.kind);
     if (!(error instanceof StoreError)) throw error;
-    return { type: "error", code: "busy", message: `nothing was changed: ${error.message}` };
+    return { type: "error", code: "busy", message: `it cannot store an entry: ${error.message}` };
   }
   return { type: "entry_put", receipts: confirm ? await receiptsOf(entry, service, signal) : [] };
 }

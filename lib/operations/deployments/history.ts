@@ -33,7 +33,7 @@ import {
   summarizeDeployment,
 } from "../../model/views/deployment_story.ts";
 import { awaitsFinalEntry, findOutcome, type OutcomeHost } from "./outcome.ts";
-import { listNextStages } from "./next_stages.ts";
+import { listNextStages, STAGE_NODES_SHOWN } from "./next_stages.ts";
 import { withoutReasons } from "./recovery.ts";
 import { ignoreHostError } from "../../base/errors.ts";
 import { decodeList } from "../../model/artifact.ts";
@@ -72,7 +72,8 @@ export async function listHistory(
   const steps = listActive(deployment);
   const schedules = await Promise.all(summary.schedules.map(async (each, index) => {
     const diff = await readDiff(steps[index]!, host, Math.floor(DIFF_LINES / steps.length));
-    const { stages = [], targeted } = steps[index]!;
+    const { stages: all = [], targeted } = steps[index]!;
+    const stages = all.map((it) => ({ ...it, nodes: it.nodes.slice(0, STAGE_NODES_SHOWN) }));
     const isRunning = summary.outcome === "running" && each.state === "staged" &&
       index === steps.findLastIndex((step) => step.stages);
     const next = isRunning && { next_stages: listNextStages(steps[index]!) };

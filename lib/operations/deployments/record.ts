@@ -53,7 +53,7 @@ export interface DeploymentStep {
   /** The keys of its stored versions before and after the deployment (`versions.ts`). */
   readonly oldKey?: string | undefined;
   readonly newKey?: string | undefined;
-  /** Its stages so far, for people. */
+  /** Its stages so far. Older records name only ten members of each. */
   readonly stages?: readonly DeploymentStageRecord[] | undefined;
   /** Its `-batch-size`, `-stage-delay` and `-canary-watch`, if they were given. Its rollback uses them too. */
   readonly batchSizes?: readonly Amount[] | undefined;

@@ -74,6 +74,15 @@ const NOTE = row<DeploymentNote>({
   hasReturned: trailing(boolean),
 });
 
+interface Lease {
+  /** By the monotonic clock. */
+  readonly renewedAtMs: number;
+  /** The counter of the next renewal. */
+  readonly next: number;
+  /** How much older the renewal is by the wall clock, if this daemon has found it at its start. */
+  readonly unseenMs: number;
+}
+
 /** Whether the signer of a record may commit or remove a schedule. */
 export type MayDecide = (record: Entry, schedule: string, effect: "commit" | "removal") => boolean;
 
@@ -86,8 +95,8 @@ export class DeploymentStore {
   readonly #notes: ReplicatedMap;
   /** By id: the record, with the aborts of members applied. */
   readonly #deployments = new Map<string, Deployment>();
-  /** By id: when the lease was last renewed, by the monotonic clock, and the counter of the next renewal. */
-  readonly #leases = new Map<string, { readonly renewedAtMs: number; readonly next: number }>();
+  /** By id. */
+  readonly #leases = new Map<string, Lease>();
   /** By `SCHEDULE/COUNTER`: the answers of `findPruner`, until a record changes. */
   #pruners: Map<string, string> | undefined;
   readonly #listeners: ((deployment: Deployment) => void)[] = [];
@@ -191,6 +200,11 @@ export class DeploymentStore {
     return this.#clock.nowMs() - (this.#leases.get(id)?.renewedAtMs ?? -Infinity);
   }
 
+  /** As `silentForMs`, with the time before this daemon's start. It may be too long, so no abort depends on it. */
+  abandonedForMs(id: string): number {
+    return this.silentForMs(id) + (this.#leases.get(id)?.unseenMs ?? 0);
+  }
+
   /** Whether the client of a deployment holds its lease. */
   isLive(id: string): boolean {
     return this.silentForMs(id) < DEPLOYMENT_LEASE_MS && !readNote(this.#notes.get(id))?.isReleased;
@@ -250,7 +264,8 @@ export class DeploymentStore {
       // Only a series of renewals proves that a client is there, whatever its daemon's clock says.
       const isOld = ageMs > SKEW_MS && counter !== lease?.next;
       const renewedAtMs = this.#clock.nowMs() - (isOld ? ageMs : 0);
-      this.#leases.set(id, { renewedAtMs, next: counter + 1 });
+      const unseenMs = lease === undefined && renewal && !isOld ? Math.max(0, ageMs) : 0;
+      this.#leases.set(id, { renewedAtMs, next: counter + 1, unseenMs });
     }
     const deployment = this.#withRollbackEnd(this.#withAborts(this.#withPartialAbort(signed)));
     this.#deployments.set(id, deployment);

@@ -5,7 +5,7 @@
 import { toPublicCause } from "./cause.ts";
 import type { DeploymentWarning } from "../../model/views/schedule_model.ts";
 import type { DeploymentHost } from "./member/host.ts";
-import { type Deployment, isStopped } from "./record.ts";
+import { type Deployment, DEPLOYMENT_LEASE_MS, isStopped } from "./record.ts";
 
 /** The time in which an operator who has lost a connection can repeat the command without a warning. */
 const GRACE_MS = 60_000;
@@ -28,8 +28,8 @@ export function findWarnings(
     const staged = open.findLast((name) => catalog.findStage(name)!.nodes.length > 0) ?? open[0];
     const overruled = store.silentForMs(id) < OVERRULED_MS && store.findOverruledAbort(id);
     const isDue = deployment.state === "aborted" || isStopped(deployment)
-      ? !store.isLive(id)
-      : store.silentForMs(id) > GRACE_MS;
+      ? !store.isLive(id) || store.abandonedForMs(id) > DEPLOYMENT_LEASE_MS
+      : store.abandonedForMs(id) > GRACE_MS;
     if (staged !== undefined && isDue) {
       const nodes = catalog.findStage(staged)!.nodes.slice(0, WARNED_MEMBERS_MAX);
       warnings.set(staged, { nodes, reason: describeAbandoned(deployment, staged) });

@@ -210,15 +210,17 @@ async function carryOut(
       context.printError(`gcheck: ${printable(error.message)}\n`);
       return "failed";
     }
-    if (error instanceof UnreachableError) error.message += "; repeat the command to continue";
-    if (!(error instanceof Interrupted)) throw error;
+    if (!(error instanceof Interrupted || error instanceof UnreachableError)) throw error;
     const { records, unfinished } = deployment;
     const done = records.filter(({ result }) => result === "deployed");
     const rollbackHint = unfinished ? `, or run "gcheck schedule rollback ${unfinished}"` : "";
-    throw new Interrupted([
-      "interrupted",
+    const rest = [
       ...done.length > 0 ? [`deployed: ${done.map(({ schedule }) => schedule).join(", ")}`] : [],
       `repeat the command to continue${rollbackHint}`,
-    ].join("; "));
+    ].join("; ");
+    if (error instanceof Interrupted) throw new Interrupted(`interrupted; ${rest}`);
+    if (unfinished) error.message += `; members may still have the new version of ${unfinished}`;
+    error.message += `; ${rest}`;
+    throw error;
   }
 }

@@ -74,6 +74,23 @@ Deno.test("an abandoned deployment ends when apply replaces its stage", async ()
   assertMatch(await show(site), /: continued\n[^]*ending: replaced\n/);
 });
 
+Deno.test("a restart of the daemons does not resolve the alert about an abandoned deployment", async () => {
+  using site = await installed();
+  const deploy = await site.deploy({ app: app("two") }, "-stage-delay 10m");
+  await deploy.printed(/watching/);
+  deploy.interrupt();
+  const listStates = () =>
+    site.world.web.notifications.flatMap(({ alerts }) => alerts)
+      .filter(({ kind }) => kind === "deployment").map(({ status }) => status);
+  await site.world.passUntil(() => listStates().length > 0, 120_000, 1_000);
+  for (const member of site.world.daemons) {
+    await member.shutDown();
+    await member.start();
+    await site.world.pass(30_000);
+  }
+  assertEquals(listStates(), ["firing"]);
+});
+
 for (const moment of ["at once", "later"]) {
   for (const secret of [false, true]) {
     Deno.test(`the cause of a crash ${moment}, with secret: ${secret}`, async () => {
