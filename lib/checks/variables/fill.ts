@@ -21,6 +21,7 @@ import { describe } from "../../base/data_formats/json_values.ts";
 import type { Kind, Syntax } from "../fields/kinds.ts";
 import { BOUND_NAMES, numberIn, trailingZeroWarning } from "../../base/data_formats/numbers.ts";
 import { checkedBody } from "./body_text.ts";
+import { findEmptyName } from "./path_text.ts";
 import type { Quote, TextSegment } from "./segments.ts";
 import { listReferences, readReference } from "./secret_reference.ts";
 import { MATCHER_SYNTAX, withSecretsAsText } from "./secret_text.ts";
@@ -73,6 +74,8 @@ export interface Filled {
   readonly later?: string;
   /** Set if the whole value is left out by `omit`; `value` is then null. */
   readonly isOmitted?: boolean;
+  /** As `findEmptyName` returns it. Only a path has a use for it. */
+  readonly emptyName?: string | undefined;
 }
 
 /** How to fill in a value. */
@@ -131,7 +134,8 @@ export function fillIn(value: FieldValue, options: FillOptions): Filled {
       .find((other) => valueProblem(kind, other) === undefined) ?? filled;
   }
   if (filler.warning !== undefined) warn?.(filler.warning.message, filler.warning.meant);
-  return { value: filled, later };
+  const { emptyName } = filler;
+  return { value: filled, later, ...emptyName !== undefined && { emptyName } };
 }
 
 /** Whether any text in a value has double braces. */
@@ -163,6 +167,8 @@ class Filler {
   readonly #syntax: Syntax | undefined;
   /** The first expression that only each node knows. */
   later: string | undefined;
+  /** As in `Filled`. */
+  emptyName: string | undefined;
   /** The first warning of the latest `fill`. */
   warning: { readonly message: string; readonly meant?: string } | undefined;
 
@@ -229,6 +235,7 @@ class Filler {
     if (isWhole && this.#quote !== quoteForShell) return this.#whole(first, mode, place);
     const reduced = joined(parts).map((part) => this.#segment(part));
     const segments = reduced.map(({ segment }) => segment);
+    this.emptyName ??= findEmptyName(segments);
     const quote = place.key === this.#urlKey ? quoteForUrl : this.#quote;
     const texts = quote?.(segments, (message) => {
       this.warning ??= { message };
@@ -249,7 +256,8 @@ class Filler {
     const isVariable = part.terms.some((term) =>
       "name" in term && /^(?:vars|item)\b/.test(term.name)
     );
-    return { segment: { ...valueSegment(part, reduced), ...isVariable && { isVariable } } };
+    const mayBeEmpty = part.terms.some((term) => "value" in term && term.value === "");
+    return { segment: { ...valueSegment(part, reduced), isVariable, mayBeEmpty } };
   }
 
   /** Fills in a string that consists of one expression. The value keeps its type. */
@@ -334,7 +342,7 @@ class Filler {
 function valueSegment(
   expression: Expression,
   { value, written = value, isSecret }: Known,
-): TextSegment {
+): TextSegment & { readonly type: "value" } {
   const { encoding } = expression;
   const plain = String(scalar(expression, written));
   const text = encoding === undefined ? plain : ENCODINGS[encoding](plain);

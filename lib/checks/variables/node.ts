@@ -25,6 +25,7 @@ import { messageOf } from "../outcomes.ts";
 import { checkType } from "../registry.ts";
 import { fillIn, type Names } from "./fill.ts";
 import { type NodeSource, splitName } from "./names.ts";
+import { describeEmptyName, REPAIRED_PATH_FIELDS } from "./path_text.ts";
 import { UnfitValue } from "./segments.ts";
 import { pickValue } from "./sections.ts";
 
@@ -162,12 +163,14 @@ function fillFields<F extends FieldValues>(
     try {
       names.count(value);
       const filledAs = kind?.isBody && !validates ? { ...kind, isBody: false } : kind;
-      const { value: found, isOmitted } = fillIn(value, {
+      const { value: found, isOmitted, emptyName } = fillIn(value, {
         names: names.find,
         kind: filledAs,
         contentType,
       });
       if (isOmitted) return [];
+      const isRepaired = fields.repair === true && REPAIRED_PATH_FIELDS.includes(field);
+      if (emptyName && isRepaired && validates) throw new UnfitValue(describeEmptyName(emptyName));
       const problem = validates ? kind && valueProblem(kind, found) : undefined;
       if (problem === undefined) return [[field, found]];
       throw new UsageError(problem);

@@ -22,6 +22,8 @@ export type TextSegment =
     readonly isSecret?: boolean | undefined;
     /** Whether it is from `vars` or `item`, which the client fills in. */
     readonly isVariable?: boolean | undefined;
+    /** Whether its expression has `default ""`. */
+    readonly mayBeEmpty?: boolean | undefined;
     /** The encoding that `text` has already. */
     readonly encoding?: Encoding | undefined;
   }

@@ -45,6 +45,8 @@ const cron = (text, more = {}) => content(text, { path: "/etc/cron.d/job", ...mo
 const lines = (item) => check({ type: "file_lines", path: "/a", lines: [item] });
 const variables = (vars) => check({ type: "port", port: 80 }, { vars });
 const command = (more) => check({ type: "command", command: "a", ...more }, { vars: { port: 1 } });
+const folder = (path, repair = true) =>
+  check({ type: "file_exists", path, purge: "*", repair }, { vars: { d: "", fix: true } });
 const twice = (more) => ({
   role: { a: conf({ content: "1" }), b: conf({ content: "2", ...more }) },
 });
@@ -87,6 +89,12 @@ const ROWS = {
     source("{{ node.name }}", { path: "/srv/tree.vue" }),
   ],
   "a reference in a variable": [variables({ a: "{{secrets.db}}" }), variables({ a: "{{item.a}}" })],
+  "an empty name in a path": [
+    folder("/srv/app/{{vars.d}}"),
+    folder("/srv/app/{{vars.d}}", false),
+  ],
+  "an empty name inside a path": [folder('/srv/{{vars.d}}{{vars.d | default "a"}}/www')],
+  "an empty name with a repair by variable": [folder("/srv/app/{{vars.d}}/", "{{vars.fix}}")],
   "a misspelled section": [variables({ "host a": { b: 1 } }), variables({ "member a": null })],
   "an operator of another language": [command({ only_if: "role==web" })],
   "a cron file without its last newline": [cron(JOB.trim())],
@@ -126,6 +134,13 @@ Deno.test("a known mistake is refused, unless it is forced", async () => {
   for (const [name, [mistake]] of Object.entries(ROWS)) {
     const verdicts = [await judge(mistake), await judge(mistake, { refusesMistakes: false })];
     assertEquals(verdicts, ["refused", "warned"], name);
+  }
+});
+
+Deno.test("an empty value may be a prefix, a part of a name, or optional", async () => {
+  const paths = ["{{vars.d}}/srv/a", "/srv/a{{vars.d}}", "/srv/{{vars.d}}{{tags.a}}"];
+  for (const path of [...paths, '/srv/a/{{vars.d | default ""}}']) {
+    assertEquals(await judge(folder(path)), "accepted", path);
   }
 });
 

@@ -14,9 +14,13 @@ import { isObject } from "../../../base/data_formats/json_values.ts";
 import { checkType } from "../../registry.ts";
 import { fillForms } from "./by_target.ts";
 import { fillIn, type Names } from "../../variables/fill.ts";
+import { describeEmptyName, REPAIRED_PATH_FIELDS } from "../../variables/path_text.ts";
 
 /** Type-specific fields that the client itself uses, so they cannot have references that members resolve. */
 const CLIENT_FIELDS = ["source", "template", "exclude", "delete", "repair", "secret", "same"];
+
+/** The fields on which the substitution of the others depends. The last one is substituted first. */
+const DECIDING_FIELDS = ["repair", "type"];
 
 /** The value of a field after substitution. */
 interface FilledField {
@@ -50,14 +54,14 @@ export function fillFields(
   const problems: FieldProblem[] = [];
   const warnings: Warning[] = [];
   let definitions: CheckType["fields"] = COMMON_FIELDS;
-  const typeFirst = [...fields].toSorted(([a], [b]) => Number(b === "type") - Number(a === "type"));
-  for (const [field, value] of typeFirst) {
+  const rank = (field: string) => DECIDING_FIELDS.indexOf(field);
+  for (const [field, value] of [...fields].toSorted(([a], [b]) => rank(b) - rank(a))) {
     try {
       const filled = fillField(value, {
         field,
         definitions,
         names,
-        repairs: fields.get("repair") === true,
+        repairs: values.get("repair") === true,
       });
       if (filled.value !== undefined) values.set(field, filled.value);
       templates.push(...filled.templates);
@@ -95,6 +99,9 @@ function fillField(
     warnings.push({ message, isCertain: meant !== undefined && isMissed(meant) });
   const filled = fillIn(value, { names, kind: definition?.kind, warn });
   if (filled.isOmitted) return { value: undefined, templates: [], warnings };
+  if (filled.emptyName !== undefined && REPAIRED_PATH_FIELDS.includes(field)) {
+    warnings.push({ message: describeEmptyName(filled.emptyName), isCertain: repairs });
+  }
   if (filled.later === undefined) return { value: filled.value, templates: [], warnings };
   const isForNodes = field === "action" || !Object.hasOwn(COMMON_FIELDS, field);
   if (!listForms(filled.value).next().done) {
