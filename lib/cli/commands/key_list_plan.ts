@@ -9,6 +9,8 @@ import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { mustCompile } from "../../model/target.ts";
+import { findRefusal } from "../../model/views/target_review.ts";
+import { makeRefusal } from "../safety_checks.ts";
 import { isLimit } from "../../model/target_limit.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
@@ -93,6 +95,8 @@ export async function makePlan(
   const entries = await readStoredEntries(context);
   const [survey, all] = await Promise.all([api.ask({ type: "trusted_keys" }), api.members()]);
   const { cluster = "", groups } = survey;
+  const refusal = limit && findRefusal(limit, all);
+  if (refusal) throw makeRefusal(`flag -target: ${refusal}`);
   const known = all.filter(({ runsGossipcheck }) => runsGossipcheck);
   requireReady(known, { survey, signedBy });
   const draft = draftList({ cluster, signedBy, signers: lines, isStolen, granted, limit }, {

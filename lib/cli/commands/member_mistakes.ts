@@ -3,12 +3,15 @@
  * @module
  */
 import type { Warning } from "../../base/errors.ts";
+import { quote } from "../../base/quote.ts";
 import { formatProblem } from "../../checks/language/problems.ts";
 import { listTemplates } from "../../checks/templates/packed.ts";
 import type { Check } from "../../model/check.ts";
 import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
+import { findRefusal, mayBeRefused } from "../../model/views/target_review.ts";
+import { listSectionTargets } from "./member_review.ts";
 
 /** Whether one of the members in a target runs Debian, or a distribution that is derived from it. */
 export function hasDebian(members: readonly MemberInfo[], target: Target = {}): boolean {
@@ -17,7 +20,8 @@ export function hasDebian(members: readonly MemberInfo[], target: Target = {}): 
 
 /** Whether `reviewOnMembers` can find anything in a check. */
 export function dependsOnMembers(check: Check): boolean {
-  return isCronFile(check) || listMemberTemplates(check).length > 0;
+  return isCronFile(check) || listMemberTemplates(check).length > 0 ||
+    listRefusable(check).length > 0;
 }
 
 /** The known mistakes and the guesses about checks that are sent to a target. */
@@ -29,6 +33,10 @@ export async function reviewOnMembers(
   const members = all.filter((each) => each.state !== "left" && isTargeted(each, target));
   const found: Warning[] = [];
   for (const check of checks.filter((each) => !each.skip && dependsOnMembers(each))) {
+    for (const { place, where } of members.length > 0 ? listRefusable(check) : []) {
+      const refusal = findRefusal(where, all);
+      if (refusal) found.push({ message: `${place}: ${refusal}`, isCertain: true });
+    }
     const { runTrial } = await import("../../checks/language/templates/trial.ts");
     const { warnOfIgnoredFiles } = await import("../../checks/language/files/ignored_files.ts");
     const { listConditions } = await import("../../checks/language/files/include_rules.ts");
@@ -52,6 +60,19 @@ export async function reviewOnMembers(
     }
   }
   return [...new Map(found.map((each) => [each.message, each])).values()];
+}
+
+/** The conditions of a check in which a mistake would select too many members. */
+function listRefusable(check: Check): { readonly place: string; readonly where: string }[] {
+  const list = (target: Target, describe: (where: string) => string) =>
+    mayBeRefused(target) ? [{ place: describe(target.where!), where: target.where! }] : [];
+  const { onlyIf } = check;
+  return [
+    ...onlyIf?.type === "target" ? list(onlyIf.target, (it) => `only_if ${quote(it)}`) : [],
+    ...listSectionTargets(check).flatMap((target) =>
+      list(target, (it) => `the section ${quote(`target ${it}`)} of the variables`)
+    ),
+  ];
 }
 
 function isCronFile({ fields: { path } }: Check): boolean {

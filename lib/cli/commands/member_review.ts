@@ -16,6 +16,7 @@ import {
   findMisreadFact,
   findMistake,
   findNearMiss,
+  findRefusal,
   reviewTarget,
 } from "../../model/views/target_review.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
@@ -38,7 +39,7 @@ export function needsReview(
     );
 }
 
-/** The warnings about checks that are sent to a target. */
+/** The warnings about checks that are sent to a target. `reviewOnMembers` has the known mistakes. */
 export function reviewForMembers(
   checks: readonly Check[],
   target: Target,
@@ -83,7 +84,7 @@ function warnOfLeftOut(
     const target = { where };
     if (where === undefined) return [];
     if (members.some((member) => isTargeted(member, target))) {
-      const misread = findMisreadFact(where, all);
+      const misread = findRefusal(where, all) ? undefined : findMisreadFact(where, all);
       return misread === undefined ? [] : `only_if ${quote(where)}: ${misread}`;
     }
     const names = listSome(same.map(({ name }) => quote(name)), NAMED_CHECKS_MAX);
@@ -105,6 +106,7 @@ function warnOfMistypedSections(checks: readonly Check[], all: readonly MemberIn
     why === undefined ? [] : `the section ${quote(section)} of the variables: ${why}`;
   return [
     ...[...new Set(targets.flatMap(({ where }) => where ?? []))]
+      .filter((where) => !findRefusal(where, all))
       .flatMap((where) => warn(`target ${where}`, findNearMiss(where, all))),
     ...[...new Set(targets.flatMap(({ nodes }) => nodes ?? []))]
       .flatMap((name) => warn(`member ${name}`, findOtherSpelling(name, all))),
@@ -125,7 +127,7 @@ function findOtherSpelling(pattern: string, all: readonly MemberInfo[]): string 
 }
 
 /** The targets of the sections whose values a check has. */
-function listSectionTargets(check: Check): Target[] {
+export function listSectionTargets(check: Check): Target[] {
   const { fields, action = null, onlyIf, templates } = check;
   const inner = onlyIf?.type === "check" ? onlyIf.check.fields : null;
   const keys = templates ? listKeys([fields, action, inner]) : [];

@@ -4,6 +4,7 @@
  * @module
  */
 import { nearWord, withNearest } from "../../base/near_word.ts";
+import { expressionOf, validityOf } from "../../base/regular_expression.ts";
 import { findFact } from "../facts.ts";
 import { isPattern, matchesPattern } from "../node_patterns.ts";
 import type { Target } from "../target.ts";
@@ -17,6 +18,8 @@ import type { MemberInfo } from "./read_model.ts";
 
 /** Characters that suggest a wildcard, alternatives, a second condition or a comment. */
 const NO_SINGLE_VALUE = /[*?|;=~<>#]/;
+/** A part of a regular expression, or of a group in it, that has at most an anchor. */
+const EMPTY_ALTERNATIVE = /(?:^|[|(])[$^]?(?:$|[|)])/;
 /** A letter that counts, since it stands alone after a digit or a separator, as in `1a` and `eu-west-b`. */
 const SERIES_LETTER = /(?<=[\d_.-])[a-z](?![a-z])/gi;
 /** A review has at most this many warnings about single names and values. */
@@ -34,7 +37,7 @@ export interface TargetReview {
    * member has, contradicts another condition, or excludes nobody by a typo, as `role!=bd` and `role!=db*` do.
    */
   readonly mistake: string | undefined;
-  /** The first mistake that is known to exclude nobody, as `role!=` and `rol!=db`, with the way to insist. */
+  /** The first mistake that is known to exclude nobody, as `role!=`, `rol!=db` and `role~`, with the way to insist. */
   readonly refusal: string | undefined;
   /** Whether a mistake may select too many members, although it may also be meant, as `canary!=true`. */
   readonly isDoubtful: boolean;
@@ -54,7 +57,7 @@ interface TargetWarning {
   readonly nearest?: string | undefined;
   /** As `mistake` in `TargetReview`. */
   readonly isMistake?: boolean;
-  /** For a mistake in a condition that excludes members. */
+  /** For a mistake in a condition that excludes members, or has an empty pattern. */
   readonly exclusion?: TargetCondition | undefined;
   /** Whether its value is no single value, as `db*`. */
   readonly isMalformed?: boolean;
@@ -90,24 +93,43 @@ export function reviewTarget(
     ...new Set(found.toSorted((a, b) => rank(a) - rank(b)).map((it) => it.message)),
   ];
   const more = messages.splice(WARNINGS_MAX).length;
-  const widening = found.filter(({ exclusion }) => exclusion && !isInsisted(exclusion));
-  const known = widening.find((it) =>
-    it.isNearMiss || it.isMalformed || it.misreadsFact || it.exclusion!.value === ""
-  );
   return {
     isEmpty,
     mistake: found.find(({ isMistake }) => isMistake)?.message,
-    refusal: known && `${known.message}; ${describeInsisting(known.exclusion!)}`,
-    isDoubtful: widening.length > 0,
+    refusal: describeRefusal(found),
+    isDoubtful: found.some(isWidening),
     typo: found.find(isTypo)?.message,
     warnings: more > 0 ? [...messages, `the target has ${more} more that no member has`] : messages,
   };
 }
 
-/** Whether a target has a condition that excludes members. Only then can its review have a `refusal`. */
-export function hasExclusion({ where }: Target): boolean {
+/** As `refusal` in `TargetReview`, for conditions that are not those of a flag. */
+export function findRefusal(where: string, members: readonly Tagged[]): string | undefined {
+  return describeRefusal(reviewConditions(where, members));
+}
+
+/** Whether a target has an exclusion or an empty pattern. Only then can its review have a `refusal`. */
+export function mayBeRefused({ where }: Target): boolean {
   return where !== undefined &&
-    listConditions(parseExpression(where)).some((each) => isExclusion(...each));
+    listConditions(parseExpression(where))
+      .some(([each, isNegated]) => isExclusion(each, isNegated) || hasEmptyPattern(each));
+}
+
+function isWidening({ exclusion }: TargetWarning): boolean {
+  return exclusion !== undefined && !isInsisted(exclusion);
+}
+
+function describeRefusal(found: readonly TargetWarning[]): string | undefined {
+  const known = found.filter(isWidening).find((it) =>
+    it.isNearMiss || it.isMalformed || it.misreadsFact || it.exclusion!.value === ""
+  );
+  return known && `${known.message}; ${describeInsisting(known.exclusion!)}`;
+}
+
+/** Whether a pattern matches every value because it or an alternative is empty, as `^$A` and `$A|$B` are without `A`. */
+function hasEmptyPattern({ operator, value }: TargetCondition): boolean {
+  if (!operator.endsWith("~") || !EMPTY_ALTERNATIVE.test(value)) return false;
+  return !("problem" in validityOf(value)) && expressionOf(value)("\0");
 }
 
 /** Whether a condition is true for a member that lacks its tag. */
@@ -120,7 +142,9 @@ function isInsisted({ operator, value }: TargetCondition): boolean {
   return operator.endsWith("~") && /^\^[^|]*\$$/.test(value);
 }
 
-function describeInsisting({ name, operator, value }: TargetCondition): string {
+function describeInsisting(condition: TargetCondition): string {
+  const { name, operator, value } = condition;
+  if (hasEmptyPattern(condition)) return `if you mean any value, write ${name}${operator}.*`;
   const pattern = /^[\w-]*$/.test(value) ? value : "VALUE";
   return `if you mean it, write ${name}${operator.startsWith("!") ? "!~" : "~"}^${pattern}$`;
 }
@@ -179,6 +203,7 @@ function reviewConditions(where: string, members: readonly Tagged[]): TargetWarn
   const expression = parseExpression(where);
   const known = valuesByName(members);
   const found = listConditions(expression).flatMap(([condition, isNegated]) => {
+    if (hasEmptyPattern(condition)) return describeEmptyPattern(condition);
     const excludes = isExclusion(condition, isNegated);
     const warning = reviewFact(condition, known) ?? reviewTag(condition, known) ??
       reviewValue(condition, known, excludes);
@@ -186,6 +211,13 @@ function reviewConditions(where: string, members: readonly Tagged[]): TargetWarn
   });
   const contradiction = findContradiction(expression);
   return contradiction ? [{ message: contradiction, isMistake: true }, ...found] : found;
+}
+
+function describeEmptyPattern(condition: TargetCondition): TargetWarning {
+  const { name, operator, value } = condition;
+  const what = value === "" ? "is empty" : "has an empty part";
+  const message = `the pattern of ${name}${operator}${value} ${what}, and so matches every value`;
+  return { message, isMistake: true, isMalformed: true, exclusion: condition };
 }
 
 function reviewFact(

@@ -44,6 +44,11 @@ Deno.test("a known mistake is refused everywhere, and the line that the message 
     ["-target rol!~db copy a /a", "rol!~^db$", "-target rol!~^db$ copy a /a"],
     ["-target not(role=bd) patch", "role~^bd$", "-target not(role~^bd$) patch"],
     ["-target role!=db* reboot", "use !~", "-target role!~^db reboot"],
+    ["-target role~ run rm x", "role~.*", "-target role~.* run rm x"],
+    ["-target role!~ run rm x", "role!~.*", "-target role!~^$ run rm x"],
+    ["-target not(role~^) patch", "role~.*", "-target role~^(web|)$ patch"],
+    ["-target role~web| reboot", "an empty part", "-target role~web|db reboot"],
+    ["schedule add a -file f -every 1h -target role~", "role~.*", "schedule list"],
     ["schedule add a -file f -every 1h -target role!=", "role!~^$", "schedule list"],
     ["silence add -for 1h -target rol!=db", "rol!~^db$", "silence add -for 1h -target rol!~^db$"],
     ["run rm x -nodes web-1", "put -- before", "run -- rm x -nodes web-1"],
@@ -71,6 +76,24 @@ Deno.test("a known mistake is refused everywhere, and the line that the message 
   const printed = lists.map(async (line) => (await world.daemons[0].gcheck(line)).stdout);
   assertEquals(await Promise.all(printed), ["no silences\n", ""]);
   for (const [, , meant] of rows) assertEquals(await world.send(meant), "sent", meant);
+});
+
+Deno.test("a known mistake in only_if is refused, unless it is forced", async () => {
+  using world = await startCluster();
+  async function send(line, only_if) {
+    const file = { disk: { ...FILE.disk, only_if } };
+    const { status, stderr } = await world.daemons[0].gcheck(`${line} -target env=prod`, { file });
+    return status === 2 ? `2 ${stderr}` : "sent";
+  }
+  for (const line of ["check f.json", "schedule add a -file f.json -every 1h", "deploy a.json"]) {
+    for (const where of ["rol!=web", "not role=wbe", "role!=", "role~", ["env=prod", "rol!=web"]]) {
+      assertMatch(await send(line, where), /^2 [^]*only_if .*if you mean.*-force/, line);
+    }
+  }
+  assertEquals(await send("check f.json -force", "rol!=web"), "sent");
+  for (const where of ["role!=web", "canary!=true", "zone!=eu-3", "role!=lb", "rol!~^web$"]) {
+    assertEquals(await send("check f.json", where), "sent", where);
+  }
 });
 
 Deno.test("a guess stops no script, and asks on a terminal", async () => {

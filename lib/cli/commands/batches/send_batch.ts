@@ -33,7 +33,7 @@ import {
   owedLines,
   unjoinedLines,
 } from "../../../model/views/text/batch_status.ts";
-import { hasExclusion } from "../../../model/views/target_review.ts";
+import { mayBeRefused } from "../../../model/views/target_review.ts";
 import { lacksNodes } from "../../../model/views/verdict.ts";
 import { type Output, printOutput } from "../../output.ts";
 import {
@@ -92,8 +92,8 @@ export async function planChecks(
     given,
     (api) => [needsMembers && api.members(), healthy && api.schedules()],
   );
-  // Only a mistake in an exclusion selects too many members, so other targets save the round trip.
-  const checksFirst = needsMembers || signKeyFile !== undefined || hasExclusion(settings.target);
+  // A target that cannot be refused is reviewed beside the batch, which saves a round trip.
+  const checksFirst = needsMembers || signKeyFile !== undefined || mayBeRefused(settings.target);
   if (isReviewed && checksFirst) await reviewTargetFlags(context);
   const chosen = failedOf === undefined
     ? settings

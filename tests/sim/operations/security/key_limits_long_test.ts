@@ -270,6 +270,7 @@ Deno.test("a member outside the limit answers no comparison of a secret", async 
 Deno.test("a limit stays unless -grant lifts it, also against a list of 0.13.0 and across a partition", async () => {
   using world = await startCluster(["ada+bo", "ada+bo"], { roles: ["db", "web"] });
   const [db, web] = world.daemons;
+  await must(db, "keys trust ada+bo+ci -sign ada -yes -target role~", { status: 2 });
   for (const _ of ["first", "repeated"]) {
     const { stdout } = await must(db, "keys trust ada+bo+ci -sign ada -yes -target role=web");
     assert(stdout.endsWith(formatKeys("ci@web")), stdout);
