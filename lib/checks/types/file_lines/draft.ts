@@ -56,7 +56,7 @@ export class LineDraft {
     this.#lines = splitLines(bytes);
     this.original = this.#lines;
     this.#start = bytes.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : "";
-    this.#end = this.#lines[0]?.end || "\n";
+    this.#end = findUsualEnd(this.#lines);
     this.#matches = matches;
     this.#findBlocks = (lines) => findMarkedBlocks(lines, rules);
   }
@@ -213,8 +213,8 @@ export class LineDraft {
     this.#staged.insert(at, lines);
   }
 
-  make(text: string): Line {
-    return { bytes: decodeLatin1(Buffer.from(text)), text, end: this.#end };
+  make(text: string, end: string = this.#end): Line {
+    return { bytes: decodeLatin1(Buffer.from(text)), text, end };
   }
 
   /** The bytes of `lines`, as a Latin-1 string. */
@@ -253,7 +253,7 @@ export class LineDraft {
       const line = body[at];
       if (old?.text === line) continue;
       this.changes.push({ old, line, block });
-      const lines = line === undefined ? [] : [this.make(line)];
+      const lines = line === undefined ? [] : [this.make(line, old?.end)];
       if (old === undefined) this.insert(this.index.locate(existing.at(-1)!), lines);
       else this.replace(old, lines);
     }
@@ -274,6 +274,12 @@ export class LineDraft {
     const leavesSection = block.slice(at - start).some(({ text }) => HEADER.test(text));
     return isAnchor || leavesSection ? start : start + block.length;
   }
+}
+
+/** The line ending of most lines; in a tie, LF. */
+function findUsualEnd(lines: readonly Line[]): string {
+  const count = (end: string) => lines.reduce((sum, line) => sum + Number(line.end === end), 0);
+  return count("\r\n") > count("\n") ? "\r\n" : "\n";
 }
 
 function makeIndex(lines: readonly Line[]): LineIndex {
