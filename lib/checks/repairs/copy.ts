@@ -15,13 +15,7 @@ import { OutputCapture } from "../probes/output_capture.ts";
 import { PRESENT, projectPlan } from "./projection.ts";
 import { type RepairPlan, RepairRefusal } from "./repair.ts";
 import { refuseUnreachablePath } from "./unreachable_path.ts";
-import {
-  listChanges,
-  type ManagedFile,
-  noteOtherLinks,
-  planFile,
-  probeFile,
-} from "./whole_file.ts";
+import { listChanges, type ManagedFile, noteWrite, planFile, probeFile } from "./whole_file.ts";
 
 const FIELDS = ["command", "script", "stdin", "output"];
 
@@ -96,7 +90,7 @@ async function compare(fields: FieldValues, context: ProbeContext): Promise<Prob
   context.keepSeen?.(plan);
   if (!isDryRun) return { status: "fail", reason: `${path} differs` };
   const { file, content, difference } = seen;
-  const changes = listChanges(wanted, seen).join(", ") + noteOtherLinks(file);
+  const changes = listChanges(wanted, seen).join(", ") + noteWrite(wanted, file);
   const head = `would ${file ? "change" : "create"}: ${changes}\n`;
   if (!difference || !(content instanceof Uint8Array)) return { ...passed(head), copy: "planned" };
   const words = ["diff", "-u", "-L", "old", "-L", "new", file ? path : "/dev/null", "/dev/stdin"];

@@ -6,6 +6,8 @@ import { Buffer } from "node:buffer";
 import { HostError } from "../../base/errors.ts";
 import { decodeLatin1 } from "../../base/latin1.ts";
 import type { FileStatus } from "../../base/platform/host.ts";
+import { findMarkedEncoding } from "../../base/text_encoding.ts";
+import type { Probed } from "../../model/check.ts";
 import { optional, type ProbeContext, withDefault } from "../check_type.ts";
 import { ACCOUNT, FILE_MODE } from "../fields/file_kinds.ts";
 import { BOOLEAN } from "../fields/kinds.ts";
@@ -20,11 +22,12 @@ import {
   describeAttributes,
   findLinkEnd,
   type ManagedFile,
-  noteOtherLinks,
+  noteWrite,
   type OtherAccounts,
 } from "./whole_file.ts";
 
-/** Matches the start of `{{ secrets.NAME }}`. */
+/** The fields whose values are written into the file. */
+const WRITTEN_FIELDS = ["lines", "values"];
 /** The mode of a new file with a secret, if its check has none. */
 const SECRET_FILE_MODE = 0o600;
 
@@ -70,6 +73,8 @@ export interface EditableFile {
   readonly bytes: string;
   /** The file's owner and group, if they differ from the check's. */
   readonly otherAccounts: OtherAccounts;
+  /** Whether the check writes a secret into it. */
+  readonly hasSecret: boolean;
   /** Whether it is missing, and is to be created with a secret and without a given mode. */
   readonly isNewSecret: boolean;
 }
@@ -84,15 +89,22 @@ export async function readEditable(
   const file = await context.host.fileStatus(path, { ...context, follow: false });
   const isFile = file?.type === "file";
   const content = isFile ? await smallFile(path, context, maxMiB) : new Uint8Array();
+  const encoding = findMarkedEncoding(content) ?? "UTF-8";
+  if (encoding !== "UTF-8") {
+    throw new HostError(
+      `${path} is in ${encoding}; expected UTF-8: convert it with iconv, or use file_equals`,
+    );
+  }
   if (content.includes(0)) {
     throw new HostError(`${path} has NUL bytes, as binary data or UTF-16; expected a text file`);
   }
   // Latin-1 maps each byte to one character and back, so untouched lines keep their bytes in any encoding.
   const bytes = decodeLatin1(content);
   const hasSecret = wanted.secret ||
-    ["lines", "values"].some((field) => context.hasSecret?.(field));
+    WRITTEN_FIELDS.some((field) => context.hasSecret?.(field));
   return {
     file,
+    hasSecret,
     isNewSecret: !file && wanted.mode === undefined && hasSecret && !context.createsReadable,
     linkEnd: await findLinkEnd(path, file, context),
     bytes,
@@ -138,10 +150,11 @@ export function planEdit(
   // an earlier repair may create it.
   const refusal = `${path} does not exist; add create: true`;
   const lacks = [{ kind: "path", name: path, refusal }] as const;
+  const notes = noteWrite({ ...wanted, secret: seen.hasSecret }, file);
   return [{
     kind: "write",
-    words: summary.words + noteOtherLinks(file),
-    report: summary.done + noteOtherLinks(file),
+    words: summary.words + notes,
+    report: summary.done + notes,
     path,
     content: { base64: content.toBase64() },
     // The digest of what the probe has read. The writer does not replace a file that has changed since.
@@ -151,6 +164,13 @@ export function planEdit(
     ...validate !== undefined && { validate, isSecret: secret },
     ...!file && !create && { lacks },
   }];
+}
+
+/** As `noteWrite`, for a check that cannot be planned, because the member lacks its secret. */
+export function noteUnknownMode({ fields }: Probed): string {
+  const written = JSON.stringify(WRITTEN_FIELDS.map((field) => fields[field]));
+  if (fields.repair !== true || "mode" in fields || !written.includes("{{secrets.")) return "";
+  return " (an existing file keeps its mode, even if every user may read it: give a mode)";
 }
 
 /** Describes a path that is missing, or is not a regular file. */

@@ -18,6 +18,7 @@ import { type Input, readInputBytes } from "../probes/command_input.ts";
 import type { Operation } from "./repair.ts";
 
 const LINE_FEED = 0x0a;
+const OTHERS_READ = 0o004;
 
 /** The desired state of a file. Attributes that are not given are left unchanged. */
 export interface ManagedFile {
@@ -173,11 +174,24 @@ export function listChanges(
   return changes.filter((change) => typeof change === "string");
 }
 
-/** A note to follow the words for a write, which replaces the file under one of its names only. */
-export function noteOtherLinks(file: FileStatus | undefined): string {
+/** The notes to follow the words for a write. A `newMode` that keeps others out counts as a secret. */
+export function noteWrite(wanted: ManagedFile, file: FileStatus | undefined): string {
+  const { secret, newMode } = wanted;
+  const isPrivate = secret || (newMode !== undefined && !(parseInt(newMode, 8) & OTHERS_READ));
+  return noteOtherLinks(file) + (isPrivate ? noteOpenMode(wanted, file) : "");
+}
+
+/** A write replaces the file under one of its names only. */
+function noteOtherLinks(file: FileStatus | undefined): string {
   const count = file?.otherLinks;
   if (count === undefined) return "";
   return ` (${count} other hard link${count === 1 ? " keeps" : "s keep"} the old file)`;
+}
+
+/** A file without a wanted mode keeps its own, because a service may need it. */
+function noteOpenMode({ mode }: ManagedFile, file: FileStatus | undefined): string {
+  if (mode !== undefined || file?.type !== "file" || (file.mode & OTHERS_READ) === 0) return "";
+  return ` (it keeps mode ${file.mode.toString(8)}, so every user may read it: give a mode)`;
 }
 
 /** The operation that writes the file; none if it is as wanted. */
@@ -193,10 +207,11 @@ export function planFile(wanted: ManagedFile, seen: SeenFile): Operation[] {
   if (changes.length === 0) return [];
   const hasPreview = changes.join() !== "content";
   const octal = (digits?: string) => digits === undefined ? undefined : parseInt(digits, 8);
+  const notes = noteWrite(wanted, file);
   return [{
     kind: "write",
-    words: `write ${path}${replacesLink ? " in place of its link" : noteOtherLinks(file)}`,
-    report: `${file ? "changed" : "created"}: ${changes.join(", ")}${noteOtherLinks(file)}`,
+    words: `write ${path}${replacesLink ? " in place of its link" : notes}`,
+    report: `${file ? "changed" : "created"}: ${changes.join(", ")}${notes}`,
     ...hasPreview &&
       { preview: `would ${file ? "change" : "create"}: ${describePreview(changes)}` },
     path,

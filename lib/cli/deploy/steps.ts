@@ -4,6 +4,7 @@
  */
 import { noteDroppedBytes } from "../../base/lists.ts";
 import { checkForViewers, hiddenCheck } from "../../checks/fields/private_fields.ts";
+import { noteUnknownMode } from "../../checks/repairs/edited_file.ts";
 import { findServiceTraits, listRestarted } from "../../checks/repairs/restarts.ts";
 import { actionText, findRepair, hasOwnAction } from "../../checks/repairs/traits.ts";
 import { findWaiting } from "../../model/change_groups.ts";
@@ -158,7 +159,9 @@ function classify(
     return repairs
       ? {
         kind: "change",
-        description: `if it fails with the new secret: ${showAction(check, true)}`,
+        description: `if it fails with the new secret: ${showAction(check, true)}${
+          noteUnknownMode(check)
+        }`,
       }
       : undefined;
   }
