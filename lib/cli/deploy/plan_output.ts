@@ -32,9 +32,10 @@ import type { Author } from "../../model/sender.ts";
 import type { SecretChange } from "../commands/secrets/secret_plan.ts";
 
 /** The sign of a step, what follows the name of its check, and its color. */
-const MARKS: Readonly<Record<PlanStepRecord["kind"], readonly [string, string, Style]>> = {
+const MARKS: Readonly<Record<PlanStepRecord["kind"] | "held", readonly [string, string, Style]>> = {
   change: ["~", "", "yellow"],
   drift: ["~", " has drifted", "yellow"],
+  held: ["~", " is held since an upgrade", "yellow"],
   impossible: ["!", " cannot work", "red"],
   silenced: ["-", " is silenced", "dim"],
   failing: ["!", " fails now", "yellow"],
@@ -108,9 +109,10 @@ function listTooOld({ plan, draft }: SchedulePreview, members: readonly MemberIn
 export function groupSteps(steps: readonly PlanStep[]): PlanStepRecord[] {
   const groups = Map.groupBy(steps, ({ node: _, ...step }) => JSON.stringify(step));
   return Array.from(groups.values(), (same) => {
-    const { check, kind, description, details, restarts, introduced } = same[0]!;
+    const { check, kind, description, details, restarts, introduced, held } = same[0]!;
     const nodes = sortNames(same.map(({ node }) => node));
-    return { check, kind, nodes, description, ...details && { details }, restarts, introduced };
+    const step = { check, kind, nodes, description, ...details && { details } };
+    return { ...step, restarts, introduced, ...held && { held } };
   });
 }
 
@@ -334,8 +336,9 @@ export function stepsText(steps: readonly PlanStepRecord[], options: TextOptions
   return Array.from(
     byMembers,
     ([names, own]) =>
-      linesText([`  on ${names}:`], options) + own.map(({ check, kind, description, details }) => {
-        const [sign, words, style] = MARKS[kind];
+      linesText([`  on ${names}:`], options) + own.map((step) => {
+        const { check, kind, description, details, held } = step;
+        const [sign, words, style] = MARKS[held ? "held" : kind];
         const line = wrapIndented(`    ${sign} ${check}${words}: ${description}`, options);
         const lines = (details?.split("\n") ?? []).map((each) =>
           `        ${

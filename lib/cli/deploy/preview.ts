@@ -32,6 +32,7 @@ import {
   type PlanStep,
 } from "./steps.ts";
 import { digestChecks } from "../../operations/schedules/release_marks.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
 import type { AdoptedFile } from "./moved_files.ts";
 import { joinRestoration } from "../../operations/schedules/restoration.ts";
 import { restoresOriginal } from "../../checks/repairs/traits.ts";
@@ -104,6 +105,7 @@ export async function previewSchedules(
   for (const [node, chained] of await dryRunChains(context, chains, { ...facts, isRollback })) {
     findSteps(byMember.get(node)!, chained);
   }
+  await markHeld(context, steps);
   return edits.map((edit, index) =>
     summarize(edit, facts, {
       steps: withoutTemporary(runs[index]!.flatMap((run) => steps.get(run)!), edit),
@@ -111,6 +113,26 @@ export async function previewSchedules(
       auditErrors: auditErrors[index]!,
     })
   );
+}
+
+/** Marks the drift that an upgrade has found. A dry run cannot tell it from other drift, but the status can. */
+async function markHeld(
+  context: CommandContext,
+  steps: Map<MemberDryRun, PlanStep[]>,
+): Promise<void> {
+  const isDrift = ({ kind }: PlanStep) => kind === "drift";
+  const drifted = [...steps].filter(([, own]) => own.some(isDrift));
+  if (drifted.length === 0) return;
+  const { members } = await apiOf(context).status();
+  const runs = new Map(members.map(({ name, runs }) => [name, runs]));
+  for (const [run, own] of drifted) {
+    const { checks = [] } = runs.get(run.node)?.find((it) => it.schedule === run.schedule) ?? {};
+    const isHeld = (step: PlanStep) =>
+      checks.some(({ result: { check, outcome } }) =>
+        check === step.check && findCode(outcome, "awaits_resend")
+      );
+    steps.set(run, own.map((it) => isDrift(it) && isHeld(it) ? { ...it, held: true } : it));
+  }
 }
 
 /** A preview in which `nodes` have the results of a `later` one. */

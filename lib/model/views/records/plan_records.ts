@@ -79,6 +79,8 @@ export interface PlanStepRecord {
   readonly restarts: readonly string[];
   /** True if the check, its secret or its member is new in this version. */
   readonly introduced: boolean;
+  /** True for `drift` that an upgrade has found. Its repair is held until a deploy. */
+  readonly held?: boolean;
 }
 
 /** Something that a repair has created, and that no check would manage after the change. */

@@ -59,6 +59,8 @@ Deno.test("a held check alerts and leaves the member healthy, until -retry ends 
 
   // A check that has passed under the new version drifts as usual.
   member.break("other");
+  const plan = await lab.run("plan fleet.json");
+  assertMatch(plan, /~ motd is held since an upgrade: [^]*~ other has drifted: /);
   await member.start();
   await world.pass(3 * MINUTE);
   await member.shutDown();
