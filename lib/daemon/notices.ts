@@ -147,16 +147,16 @@ export class Notices {
     return ({ name }) => digests.get(name) !== undefined && digests.get(name) !== usual;
   }
 
-  /** Every member stores the tokens, so this one answers for the cluster. */
+  /** Every member stores the tokens, so these notices are about the cluster, and name no member. */
   #listOpenTokens(): NoticeRecord[] {
-    const { common: { clock, replication }, resources: { name: self } } = this.#core;
+    const { clock, replication } = this.#core.common;
     const names = replication.find(TOKENS)!.entries().filter(({ value }) => {
       const { role, paths, expiresAtMs = Infinity } = value ? decodeStoredToken(value) : {};
       return role === "check" && paths === undefined && expiresAtMs > clock.wallMs();
     }).map(({ key }) => key);
     return sortNames(names).slice(0, NOTICES_MAX).map((name) => ({
       type: "token_without_paths",
-      members: [self],
+      members: [],
       kind: "token",
       name,
       problem: `token ${name} has no -paths, so its checks can read any file`,

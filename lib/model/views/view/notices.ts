@@ -14,7 +14,7 @@ export interface NoticeRecord {
    * - `list_not_taken`: they cannot take a list of `gcheck keys trust`.
    * - `restart_needed`: a reload has not applied some of their settings.
    * - `not_accepted`: they do not accept the signature of a stored entry.
-   * - `token_without_paths`: they store a `check` token that was created without `-paths`.
+   * - `token_without_paths`: a `check` token was created without `-paths`. It names no members.
    * - `omitted`: they have further notices.
    */
   readonly type: string;
@@ -29,5 +29,6 @@ export interface NoticeRecord {
 
 /** One line for the terminal or the web UI. */
 export function describeNotice({ problem, members, remedy }: NoticeRecord): string {
+  if (members.length === 0) return `${problem}; ${remedy}`;
   return `${problem} (${members.length}): ${foldNames(members).join(", ")}; ${remedy}`;
 }

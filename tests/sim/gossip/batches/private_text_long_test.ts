@@ -180,6 +180,32 @@ Deno.test("a file that is created with a secret gets mode 0600, unless it has a 
   }
 });
 
+Deno.test("a plan says that every user may read an existing file that gets a secret", async () => {
+  using world = await DaemonWorld.of(1);
+  const [n0] = world.daemons;
+  n0.ownSecrets.set("db", OLD);
+  const lines = ["pw={{secrets.db}}"];
+  for (
+    const [mode, fields, isSaid] of [
+      ["0644", { lines }, true],
+      ["0644", { type: "json", values: { pw: "{{secrets.db}}" } }, true],
+      ["0644", { lines, mode: "0644" }, false],
+      ["0644", { lines: ["a"] }, false],
+      ["0640", { lines }, false],
+    ]
+  ) {
+    await check(n0, { ...MANAGED, path: PATH, mode, content: "{}\n" });
+    const file = { it: { type: "file_lines", path: PATH, repair: true, ...fields } };
+    const { stdout } = await n0.gcheck("plan role.json", { file });
+    assertEquals(stdout.includes("keeps mode 644, so every user may read it"), isSaid, stdout);
+  }
+  await check(n0, { ...MANAGED, path: PATH, mode: "0644" });
+  const { stdout } = await n0.gcheck(`copy -dry-run key ${PATH}`, {
+    context: { readInput: () => Promise.resolve({ bytes: Uint8Array.of(65), mode: 0o600 }) },
+  });
+  assertStringIncludes(stdout, "every user may read it");
+});
+
 Deno.test("a restricted member gives other members no diff of a file that its users may not read", async () => {
   using world = await DaemonWorld.of(1);
   const n1 = await world.add("n1", { checkTypes: ["file_equals"] });
@@ -293,5 +319,7 @@ Deno.test("status names a stored check token that has no paths", async () => {
   const stored = { ...decodeStoredToken(tokens.get("wide")!.value!), paths: undefined };
   await world.until(tokens.write("old", encodeStoredToken(stored)), 1_000);
   const { stdout, stderr } = await n0.gcheck("status");
-  assertEquals((stdout + stderr).match(/token \w+ has no -paths/g), ["token old has no -paths"]);
+  assertEquals((stdout + stderr).match(/token \w+ has no -paths[^;]*/g), [
+    "token old has no -paths, so its checks can read any file",
+  ]);
 });
