@@ -232,6 +232,16 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
     assertEquals(await show("LoadState", "web"), "loaded");
   });
 
+  await test.step("a copy that apt rejects is rolled back", async () => {
+    await host.sh("echo deb >/wrong.list; echo '# none' >/right.list");
+    const { code, stdout } = await gcheck("copy", "/wrong.list", `${SOURCES}/copied.list`);
+    assertEquals(code, 1, stdout);
+    assertMatch(stdout, /undone: apt rejects[^]*Malformed/);
+    await host.sh(`test ! -e ${SOURCES}/copied.list && apt-cache policy`);
+    assertEquals((await gcheck("copy", "/right.list", `${SOURCES}/copied.list`)).code, 0);
+    await host.sh(`rm ${SOURCES}/copied.list`);
+  });
+
   await test.step("a schedule may pass through rejected states", async () => {
     await host.sh(`mkdir ${UNITS}/job.service.d`);
     const role = {

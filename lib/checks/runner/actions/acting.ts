@@ -76,7 +76,9 @@ export async function act(
     await pipeline.replaced?.keep(task, intent.plan);
     if (check.action === undefined) {
       // The repair is the command itself, as in a `copy`.
-      if (!task.run.schedule) await pipeline.originals?.keep(task, intent.plan?.operations ?? []);
+      const operations = intent.plan?.operations ?? [];
+      if (!task.run.schedule) await pipeline.originals?.keep(task, operations);
+      task.reviewAs = await task.reviews?.announce(task, { operations, services: [], lasting: [] });
       const reason = await task.run.journal?.commandStarting?.(check);
       if (reason !== undefined) return refusedAction(reason);
     } else await recordStart(task, intent);

@@ -126,6 +126,8 @@ export function withFinding(
     ...result,
     outcome: withShortReason({ status, reason }),
     action: result.action && asRejected(result.action, isUndone),
+    ...result.copy && { output: { text: reason, droppedBytes: 0, status: 1 } },
+    ...result.copy && isUndone && { copy: undefined },
     ...quoted?.text &&
       { validateOutput: truncateUtf8(quoted.text, VALIDATE_OUTPUT_MAX_BYTES).text },
     ...quoted?.errorLine && { errorLine: quoted.errorLine },
