@@ -20,8 +20,7 @@ export function hasDebian(members: readonly MemberInfo[], target: Target = {}): 
 
 /** Whether `reviewOnMembers` can find anything in a check. */
 export function dependsOnMembers(check: Check): boolean {
-  return isCronFile(check) || listMemberTemplates(check).length > 0 ||
-    listRefusable(check).length > 0;
+  return hasMemberFile(check) || listRefusable(check).length > 0;
 }
 
 /** The known mistakes and the guesses about checks that are sent to a target. */
@@ -32,11 +31,12 @@ export async function reviewOnMembers(
 ): Promise<Warning[]> {
   const members = all.filter((each) => each.state !== "left" && isTargeted(each, target));
   const found: Warning[] = [];
-  for (const check of checks.filter((each) => !each.skip && dependsOnMembers(each))) {
+  for (const check of checks.filter(({ skip }) => !skip)) {
     for (const { place, where } of members.length > 0 ? listRefusable(check) : []) {
       const refusal = findRefusal(where, all);
       if (refusal) found.push({ message: `${place}: ${refusal}`, isCertain: true });
     }
+    if (!hasMemberFile(check)) continue;
     const { runTrial } = await import("../../checks/language/templates/trial.ts");
     const { warnOfIgnoredFiles } = await import("../../checks/language/files/ignored_files.ts");
     const { listConditions } = await import("../../checks/language/files/include_rules.ts");
@@ -73,6 +73,11 @@ function listRefusable(check: Check): { readonly place: string; readonly where: 
       list(target, (it) => `the section ${quote(`target ${it}`)} of the variables`)
     ),
   ];
+}
+
+/** Whether a check writes a file whose effect depends on the member. */
+function hasMemberFile(check: Check): boolean {
+  return isCronFile(check) || listMemberTemplates(check).length > 0;
 }
 
 function isCronFile({ fields: { path } }: Check): boolean {

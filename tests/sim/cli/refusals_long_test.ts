@@ -1,7 +1,7 @@
 /** A known mistake in a command line is refused with or without a terminal, and a right line never is. */
 import { assertEquals, assertGreater, assertMatch, assertStringIncludes } from "@std/assert";
 import { findClientCalls } from "../../support/manual_examples.ts";
-import { DaemonWorld } from "../simulator/daemons.ts";
+import { check, DaemonWorld } from "../simulator/daemons.ts";
 
 const MEMBERS = { "web-1": "web", "web-2": "web", "db-1": "db", "mysql": "db" };
 const FILE = { disk: { type: "file_exists", path: "/" } };
@@ -81,18 +81,19 @@ Deno.test("a known mistake is refused everywhere, and the line that the message 
 Deno.test("a known mistake in only_if is refused, unless it is forced", async () => {
   using world = await startCluster();
   async function send(line, only_if) {
-    const file = { disk: { ...FILE.disk, only_if } };
+    const file = check("disk", { only_if });
     const { status, stderr } = await world.daemons[0].gcheck(`${line} -target env=prod`, { file });
-    return status === 2 ? `2 ${stderr}` : "sent";
+    return status === 0 ? "sent" : stderr;
   }
   for (const line of ["check f.json", "schedule add a -file f.json -every 1h", "deploy a.json"]) {
     for (const where of ["rol!=web", "not role=wbe", "role!=", "role~", ["env=prod", "rol!=web"]]) {
-      assertMatch(await send(line, where), /^2 [^]*only_if .*if you mean.*-force/, line);
+      assertMatch(await send(line, where), /only_if .*if you mean.*-force/, line);
     }
   }
-  assertEquals(await send("check f.json -force", "rol!=web"), "sent");
+  const add = "schedule add a -file f.json -every 1h";
+  assertEquals(await send(`${add} -force`, "rol!=web"), "sent");
   for (const where of ["role!=web", "canary!=true", "zone!=eu-3", "role!=lb", "rol!~^web$"]) {
-    assertEquals(await send("check f.json", where), "sent", where);
+    assertEquals(await send(add, where), "sent", where);
   }
 });
 

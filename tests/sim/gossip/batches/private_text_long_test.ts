@@ -194,13 +194,17 @@ Deno.test("a plan says that every user may read an existing file that gets a sec
       ["0640", { lines }, false],
     ]
   ) {
-    await check(n0, { ...MANAGED, path: PATH, mode, content: "{}\n" });
+    await check(n0, { ...MANAGED, mode, content: "{}\n" });
     const file = { it: { type: "file_lines", path: PATH, repair: true, ...fields } };
-    const { stdout } = await n0.gcheck("plan role.json", { file });
-    assertEquals(stdout.includes("keeps mode 644, so every user may read it"), isSaid, stdout);
+    const { stdout, stderr } = await n0.gcheck("plan role.json -nodes n0", { file });
+    assertEquals(
+      stdout.includes("keeps mode 644, so every user may read it"),
+      isSaid,
+      stdout + stderr,
+    );
   }
-  await check(n0, { ...MANAGED, path: PATH, mode: "0644" });
-  const { stdout } = await n0.gcheck(`copy -dry-run key ${PATH}`, {
+  await check(n0, { ...MANAGED, mode: "0644", content: "old" });
+  const { stdout } = await n0.gcheck(`copy key ${PATH}`, {
     context: { readInput: () => Promise.resolve({ bytes: Uint8Array.of(65), mode: 0o600 }) },
   });
   assertStringIncludes(stdout, "every user may read it");
