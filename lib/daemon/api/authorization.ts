@@ -61,7 +61,8 @@ export function denial(
   const refusal = roleRefusal(caller, needed);
   const content = "order" in request ? signedContent(request.order) : undefined;
   if (refusal !== undefined) {
-    const needsAdmin = request.type === "check" && excessOfOrder(content ?? request.order);
+    const needsAdmin = request.type === "resume" || request.type === "cancel" ||
+      (request.type === "check" && excessOfOrder(content ?? request.order));
     return needsAdmin ? roleRefusal(caller, "admin") : refusal;
   }
   if (content !== undefined && content.sender?.token !== caller.token) {

@@ -80,3 +80,16 @@ Deno.test("a member that is not alive is shown as unreached, unless it has said 
     assertEquals(shownProgress(away, { state }), away);
   }
 });
+
+Deno.test("a cancelled roll-out stays at the last stage that has started", () => {
+  const done = { state: "done", passed: true, report: new Uint8Array() } as const;
+  const cancelled = { state: "skipped", reason: "cancelled" } as const;
+  const findStage = (started: number) => {
+    const parts = Array.from(
+      { length: 6 },
+      (_, at) => [`n${at}`, at < started ? done : cancelled] as const,
+    );
+    return rolloutStanding(new Map(parts), { stageSize: 1, maxFailures: 0 }).stage;
+  };
+  assertEquals([0, 2, 5, 6].map(findStage), [1, 2, 5, 6]);
+});

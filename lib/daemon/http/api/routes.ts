@@ -181,7 +181,7 @@ export const ROUTES: readonly ApiRoute[] = [
     path: `/batches/{id}/${step}`,
     summary: BATCH_STEPS[step],
     response: step === "cancel" ? "Cancellation" : "RolloutChange",
-    needs: step === "cancel" ? "cancel" : "pause",
+    needs: step === "pause" ? "pause" : "cancel",
     answer: ({ client, key }) => steerBatch(client, key, step),
   })),
   {

@@ -24,7 +24,10 @@ export interface SessionRecord {
   readonly expires_at?: Time;
   /** The current time on the daemon's clock. */
   readonly now: Time;
-  /** What the caller may change. A `check` token may pause and cancel only the batches that it has sent. */
+  /**
+   * What the caller may change. `cancel` includes resuming. A `check` token may pause and cancel only the batches
+   * that it has sent.
+   */
   readonly may: Readonly<Record<Ability, boolean>>;
   /** The reason for each field of `may` that is false. */
   readonly why_not: Readonly<Record<string, string>>;

@@ -44,7 +44,8 @@ export const ROLE_OF: Readonly<Record<Ability, NeededRole>> = {
 /** Why the caller lacks an ability; undefined if it has it. */
 export function whyNot({ caller, context }: CallerClient, ability: Ability): string | undefined {
   const refusal = roleRefusal(caller, ROLE_OF[ability]);
-  if (refusal !== undefined) return refusal;
+  // The role `check` is enough only for the batches of that token.
+  if (refusal !== undefined) return ability === "cancel" ? roleRefusal(caller, "admin") : refusal;
   if (ability === "pause" || ability === "cancel") return undefined;
   if (!context.metrics.requiresSignatures()) return undefined;
   const command = ability === "silence" ? "silence" : "schedule";

@@ -74,7 +74,8 @@ export function useCheckStatus(schedule: string, check: string): ApiResource<Sta
     each.name === schedule && checksOf(each).some(({ name }) => name === check)
   );
   const silences = all.silences?.filter((each) => matchesPattern(each.check ?? "*", check));
-  return isKnown ? { data: { ...all, ...silences && { silences } }, stale } : own;
+  const nodes = all.nodes.filter(({ schedules }) => schedules.includes(schedule));
+  return isKnown ? { data: { ...all, nodes, ...silences && { silences } }, stale } : own;
 }
 
 /** The members that `target` and `nodes` of a query select, with their uptime and pending updates. */

@@ -12,6 +12,7 @@ import type { BatchRecord } from "../../../../model/views/records/json_types.ts"
 import type { ReplacedFileRecord } from "../../api/types.ts";
 import { batchState, type Labelled } from "./batches.ts";
 import { eventLabel } from "./events.ts";
+import { listOccurrence, type Occurrence } from "./occurrences.ts";
 import { describeRepair, groupsOf } from "./words.ts";
 
 /** Equal changes on several members within this time of the first are one row. */
@@ -26,7 +27,8 @@ const CONTROLS = ["paused", "resumed", "run"];
 export interface ChangeRow {
   /** The time of the change on the first member. */
   readonly at: string;
-  readonly nodes: string[];
+  /** The change on each member. */
+  readonly occurrences: Occurrence[];
   readonly event?: HistoryEventRecord;
   readonly files: ReplacedFileRecord[];
 }
@@ -50,7 +52,11 @@ export type LatestChange =
   & { readonly at: string }
   & (
     | { readonly batch: BatchRecord }
-    | { readonly repair: RepairRecord; readonly text: string; readonly nodes: readonly string[] }
+    | {
+      readonly repair: RepairRecord;
+      readonly text: string;
+      readonly occurrences: readonly Occurrence[];
+    }
   );
 
 /** The running repairs, followed by the repairs and batches that have changed something, newest first. */
@@ -73,8 +79,8 @@ export function listLatestChanges(
     ({ repair, label }) => [repair.schedule, repair.check, label, describeRepair(repair)],
   ).map((same) => {
     const [{ repair, tone, label }] = same;
-    const nodes = same.map(({ node }) => node);
-    return { at: repair.at, tone, label, repair, text: describeRepair(repair), nodes };
+    const occurrences = same.flatMap(({ node, repair }) => listOccurrence(node, repair.at));
+    return { at: repair.at, tone, label, repair, text: describeRepair(repair), occurrences };
   });
   const sent = batches.filter(({ dry_run, counts, causes, issued_at }) =>
     !dry_run && (counts?.repaired || counts?.changes || causes) && isRecent(issued_at)
@@ -90,7 +96,12 @@ export function listChanges(
   files: readonly ReplacedFileRecord[] = [],
 ): ChangeRow[] {
   const single = events.filter(changesMembers)
-    .map((event): ChangeRow => ({ at: event.at, nodes: [event.node], event, files: [] }));
+    .map((event): ChangeRow => ({
+      at: event.at,
+      occurrences: listOccurrence(event.node, event.at),
+      event,
+      files: [],
+    }));
   const keyOf = ({ node, schedule, check }: HistoryEventRecord | ReplacedFileRecord) =>
     JSON.stringify([node, schedule, check]);
   const byCheck = Map.groupBy(single, ({ event }) => keyOf(event!));
@@ -100,7 +111,11 @@ export function listChanges(
       at >= file.at && Date.parse(at) - Date.parse(file.at) < TOGETHER_MS
     );
     if (repair) repair.files.push(file);
-    else single.push({ at: file.at, nodes: [file.node], files: [file] });
+    else {single.push({
+        at: file.at,
+        occurrences: listOccurrence(file.node, file.at),
+        files: [file],
+      });}
   }
   return joinEqual(single.sort((a, b) => Date.parse(a.at) - Date.parse(b.at))).reverse();
 }
@@ -109,14 +124,14 @@ function joinEqual(single: readonly ChangeRow[]): ChangeRow[] {
   const latest = new Map<string, { readonly row: ChangeRow; readonly nodes: Set<string> }>();
   return single.filter((row) => {
     const key = describeChange(row);
-    const node = row.nodes[0]!;
+    const { node } = row.occurrences[0]!;
     const same = latest.get(key);
     const isNew = same === undefined || same.nodes.has(node) ||
       Date.parse(row.at) - Date.parse(same.row.at) >= TOGETHER_MS;
     if (isNew) latest.set(key, { row, nodes: new Set([node]) });
     else {
       same.nodes.add(node);
-      same.row.nodes.push(node);
+      same.row.occurrences.push(...row.occurrences);
     }
     return isNew;
   });

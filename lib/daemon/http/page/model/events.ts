@@ -98,6 +98,8 @@ export interface ProblemSpan {
   readonly fromMs: number;
   /** `Infinity` if it lasts. */
   toMs: number;
+  /** Whether it is the change that a deploy was meant to make, and so no problem. */
+  readonly isDeploy?: boolean;
 }
 
 /**
@@ -140,7 +142,9 @@ export function periodsOf(
       change(node, subject, { tone: isMember ? "down" : "fail", atMs: -Infinity });
     }
     change(node, subject, isGood ? { atMs } : { tone, atMs });
-    if (tone === "repaired") periods.push({ node, subject, tone, fromMs: atMs, toMs: atMs });
+    if (tone !== "repaired") continue;
+    const isDeploy = labelCheckEvent(event) === "deployed";
+    periods.push({ node, subject, tone, fromMs: atMs, toMs: atMs, isDeploy });
   }
   for (const { node, results, stale } of members) {
     for (const result of stale ? [] : results) {

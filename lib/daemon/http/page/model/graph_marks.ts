@@ -6,7 +6,8 @@ import type {
   GraphMarkRecord,
   GraphRecord,
 } from "../../../../model/views/records/graph_records.ts";
-import { clockText, groupsOf, listText } from "./words.ts";
+import { describeOccurrences, describeSpan } from "./occurrences.ts";
+import { groupsOf, listText } from "./words.ts";
 
 /** The colours of the members. They suit both themes, and differ from those of the thresholds. */
 const LINE_COLORS = [
@@ -65,7 +66,7 @@ export function selectMarks(
   );
 }
 
-/** The marks within `slackMs` of a time, one line for each kind: `Deploy of app on web-1, web-2 at 14:02:11`. */
+/** The marks within `slackMs` of a time, one line for each kind and schedule. */
 export function describeMarksAt(
   marks: readonly GraphMarkRecord[],
   { atMs, slackMs, nowMs }: Record<"atMs" | "slackMs" | "nowMs", number>,
@@ -73,25 +74,25 @@ export function describeMarksAt(
   const near = marks.filter(({ from_ms, to_ms }) =>
     from_ms - slackMs <= atMs && atMs <= to_ms + slackMs
   );
-  return groupsOf(near, ({ kind }) => [kind]).map((same) => describeMarks(same, nowMs));
+  return groupsOf(near, ({ kind, schedule }) => [kind, schedule]).map((same) =>
+    describeMarks(same, nowMs)
+  );
 }
 
-/** Marks of one kind as one line. */
+/** Marks of one kind and one schedule or check: `2 deploys of app on web-1, web-2 between 14:02:11 and 14:03:00`. */
 export function describeMarks(
   marks: readonly [GraphMarkRecord, ...GraphMarkRecord[]],
   nowMs: number,
 ): string {
-  const [{ kind }] = marks;
-  const list = (read: (mark: GraphMarkRecord) => string | undefined) =>
-    listText([...new Set(marks.flatMap((mark) => read(mark) ?? []))]);
-  const nodes = list(({ node }) => node);
-  const from = clockText(Math.min(...marks.map(({ from_ms }) => from_ms)), nowMs);
-  if (kind === "reboot") return `Reboot of ${nodes} at ${from}`;
-  if (kind !== "failure") {
-    const what = kind === "deploy" ? "Deploy" : "Rollback";
-    return `${what} of ${list(({ schedule }) => schedule)} on ${nodes} at ${from}`;
-  }
-  const to = clockText(Math.max(...marks.map(({ to_ms }) => to_ms)), nowMs);
-  const when = from === to ? `at ${from}` : `from ${from} to ${to}`;
-  return `${list(({ check }) => check)} failing on ${nodes} ${when}`;
+  const [{ kind, schedule, check }] = marks;
+  const all = marks.map(({ node, from_ms, to_ms }) => ({ node, fromMs: from_ms, toMs: to_ms }));
+  const nodes = listText([...new Set(marks.map(({ node }) => node))]);
+  const detail = kind === "reboot"
+    ? `of ${nodes}`
+    : `of ${kind === "failure" ? check : schedule} on ${nodes}`;
+  if (marks.length > 1) return describeOccurrences(all, { noun: kind, detail, nowMs });
+  const subject = kind === "failure"
+    ? `${check} failing on ${nodes}`
+    : `${kind[0]!.toUpperCase()}${kind.slice(1)} ${detail}`;
+  return `${subject} ${describeSpan(all, nowMs)}`;
 }

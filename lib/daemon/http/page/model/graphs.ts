@@ -15,6 +15,8 @@ import { counted, formatExponent, isScaled, listText, needsExponent, valueText }
 const THRESHOLD_REACH = 4;
 /** A sample this near to the pointer is preferred to the time under the pointer, so that a peak is easy to hit. */
 const SNAP_PX = 12;
+/** From within a gap, a sample is selected only at this distance. */
+const TOUCH_PX = 6;
 const EXACT_DIGITS = 15;
 /** The times of samples are rounded, so a rate has few exact digits. */
 const RATE_DIGITS = 3;
@@ -136,16 +138,9 @@ export function findValueAxis(graph: GraphRecord): ValueAxis {
   return { scale, range: [low >= 0 ? Math.max(0, low - padding) : low - padding, high + padding] };
 }
 
-/** The sample of a line that is nearest to a time; undefined if that is more than `slackMs` inside a gap. */
-export function findSampleAt(
-  line: GraphLineRecord,
-  timeMs: number,
-  slackMs: number,
-): GraphSample | undefined {
-  const segments = line.segments.filter(({ times_ms }) =>
-    times_ms[0]! - slackMs <= timeMs && timeMs <= times_ms.at(-1)! + slackMs
-  );
-  const neighbours = segments.flatMap(({ times_ms, values }) => {
+/** The sample of a line that is nearest to a time. */
+export function findNearestSample(line: GraphLineRecord, timeMs: number): GraphSample | undefined {
+  const neighbours = line.segments.flatMap(({ times_ms, values }) => {
     const next = findIndex(times_ms, timeMs);
     return [next - 1, next].filter((at) => at in values)
       .map((at) => ({ node: line.node, atMs: times_ms[at]!, value: values[at]! }));
@@ -153,21 +148,31 @@ export function findSampleAt(
   return findLowest(neighbours, ({ atMs }) => Math.abs(atMs - timeMs));
 }
 
-/** The sample that a pointer selects; undefined if no line has one at its time. */
+/** As `findNearestSample`, but undefined in a gap, which begins half an interval beyond the end of a segment. */
+export function findSampleAt(line: GraphLineRecord, timeMs: number): GraphSample | undefined {
+  const segments = line.segments.filter(({ times_ms }) => {
+    const [first, last] = [times_ms[0]!, times_ms.at(-1)!];
+    const [second, beforeLast] = [times_ms[1] ?? first, times_ms.at(-2) ?? last];
+    return first - (second - first) / 2 <= timeMs && timeMs <= last + (last - beforeLast) / 2;
+  });
+  return findNearestSample({ ...line, segments }, timeMs);
+}
+
+/** The sample that a pointer selects; undefined in a gap, unless the pointer touches the sample. */
 export function pickSample(
   { lines }: GraphRecord,
   pointer: { timeMs: number; value: number; msPerPx: number; valuePerPx: number },
 ): GraphSample | undefined {
   const { timeMs, value, msPerPx, valuePerPx } = pointer;
   const slackMs = SNAP_PX * msPerPx;
-  const near = lines.flatMap((line) => [
-    ...listSamples(line, [timeMs - slackMs, timeMs + slackMs]),
-    ...[findSampleAt(line, timeMs, slackMs) ?? []].flat(),
-  ]);
-  return findLowest(
-    near,
-    (each) => Math.hypot((each.atMs - timeMs) / msPerPx, (each.value - value) / valuePerPx),
-  );
+  const measurePx = (each: GraphSample) =>
+    Math.hypot((each.atMs - timeMs) / msPerPx, (each.value - value) / valuePerPx);
+  const near = lines.flatMap((line) => {
+    const around = listSamples(line, [timeMs - slackMs, timeMs + slackMs]);
+    const under = findSampleAt(line, timeMs);
+    return under ? [...around, under] : around.filter((each) => measurePx(each) <= TOUCH_PX);
+  });
+  return findLowest(near, measurePx);
 }
 
 function findLowest<T>(items: readonly T[], measure: (item: T) => number): T | undefined {

@@ -19,7 +19,8 @@ const makeGraph = (...thresholds) => ({ lines: [{ node: "a", thresholds, segment
 Deno.test("the pointer selects a peak that is near, and nothing in a gap", () => {
   const pick = (timeMs: number, value: number) =>
     pickSample(makeGraph(), { timeMs, value, msPerPx: 1, valuePerPx: 1 })?.value;
-  assertEquals([pick(95, 48), pick(40, 48), pick(300, 20), pick(495, 0)], [50, 10, undefined, 20]);
+  assertEquals([pick(95, 48), pick(40, 48), pick(300, 20), pick(496, 21)], [50, 10, undefined, 20]);
+  assertEquals([pick(110, 10), pick(495, 0)], [undefined, undefined]);
 });
 
 Deno.test("the axis includes a threshold, unless that would flatten the lines", () => {
@@ -112,7 +113,19 @@ Deno.test("the pointer names the marks near it, without the failures of other ch
     mark("a", "reboot", [40]),
   ], { schedule: "s", check: "c" });
   assertEquals(describeMarksAt(marks, { atMs: at(20), slackMs: 2_000, nowMs: at(50) }), [
-    "Deploy of s on a, b at 12:00:19",
+    "2 deploys of s on a, b between 12:00:19 and 12:00:21",
     "c failing on a from 12:00:00 to 12:00:30",
+  ]);
+  const apart = [
+    ...[["a", 0], ["b", 20], ["a", 40]].map(([node, from]) =>
+      mark(node, "failure", [from, from + 1], { check: "c" })
+    ),
+    mark("a", "deploy", [5]),
+    mark("a", "deploy", [30], { schedule: "t" }),
+  ];
+  assertEquals(describeMarksAt(apart, { atMs: at(20), slackMs: 30_000, nowMs: at(50) }), [
+    "3 failures of c on a, b between 12:00:00 and 12:00:41",
+    "Deploy of s on a at 12:00:05",
+    "Deploy of t on a at 12:00:30",
   ]);
 });

@@ -30,10 +30,11 @@ import { describeProgress, findDeployEnd, listDeployed } from "./deploys.ts";
 import { eventLabel, eventRows, foldedRows, periodsOf } from "./events.ts";
 import { describeUpdates, exportHosts, sortHosts } from "./hosts.ts";
 import { flappingTexts, sectionsOf } from "./overview.ts";
-import { describeMember, failingChecks } from "./problems.ts";
+import { findSpan } from "./occurrences.ts";
+import { describeMember, failingChecks, listStarts } from "./problems.ts";
 import { listReceivers } from "./receivers.ts";
 import { filterQuery } from "./search.ts";
-import { describeRemoval, silencesOf } from "./silences.ts";
+import { describeMaintenanceEnd, describeRemoval, nameFormFields, silencesOf } from "./silences.ts";
 import { memberTone } from "./tones.ts";
 import {
   describeRepair,
@@ -170,8 +171,8 @@ Deno.test("the page groups a failing check by cause, the most common first", () 
   const runs = [{ ...RUN_SAMPLE, checks: [{ ...state, result, sinceMs: 5_000 }] }];
   const { nodes } = statusOf([{ ...MEMBER_SAMPLE, runs }, MEMBER_SAMPLE, MEMBER_SAMPLE]);
   const found = failingChecks(nodes).map((
-    { check, since, causes },
-  ) => [check, since, causes.map((cause) => cause.map(({ node }) => node))]);
+    { check, failures, causes },
+  ) => [check, failures, causes.map((cause) => cause.map(({ node }) => node))]);
   assertEquals(found, [["motd", "1970-01-01T00:00:05.000Z", [["n1", "n2"], ["n0"]]]]);
 });
 
@@ -456,8 +457,12 @@ Deno.test("a change is one row for its members, with the files that its repair h
   ]);
   assertEquals(
     rows.map((
-      { event, nodes, files },
-    ) => [event && eventLabel(event).label, nodes, files[0]?.difference]),
+      { event, occurrences, files },
+    ) => [
+      event && eventLabel(event).label,
+      occurrences.map(({ node }) => node),
+      files[0]?.difference,
+    ]),
     [
       [undefined, ["a"], "+y"],
       ["rolled back", ["a"], undefined],
@@ -466,6 +471,7 @@ Deno.test("a change is one row for its members, with the files that its repair h
       ["repaired", ["a", "b"], "+x"],
     ],
   );
+  assertEquals(rows.at(-1).occurrences.map(({ fromMs }) => fromMs), [10, 60_000]);
 });
 
 Deno.test("the table of members sorts by numbers with the unknown last, and exports no formula", () => {
@@ -538,8 +544,31 @@ Deno.test("a silence that has not begun is planned, and can be cancelled", () =>
   assertEquals(label("added", { ...later, kind: "silence" }), "silence planned");
   const texts = { id: "1", author: "", comment: "", created_at: "", ends_at: "" };
   const button = (active: boolean) =>
-    describeRemoval({ ...texts, kind: "maintenance", effects: [], active }).label;
+    describeRemoval({ ...texts, kind: "maintenance", nodes: ["a"], effects: [], active }).label;
   assertEquals([button(true), button(false)], ["End maintenance", "Cancel"]);
+});
+
+Deno.test("a button that ends a maintenance says all that it ends", () => {
+  const shared = { kind: "maintenance", nodes: ["a", "b"], active: true };
+  const recurring = { ...shared, cron: "0 3 * * *" };
+  const drained = { node: "a", drain: "failed" };
+  assertEquals(describeRemoval(shared).label, "End for all its members");
+  assertMatch(describeRemoval(shared, [drained]).question, /drain .* too: a\.$/);
+  assertMatch(describeRemoval(recurring).question, /current window and all future ones/);
+  assertMatch(describeRemoval({ ...recurring, active: false }).question, /all its future windows/);
+  assertEquals(describeMaintenanceEnd([shared], { node: "c" }), undefined);
+  assertEquals(describeMaintenanceEnd([shared], { node: "a" }).refusal, undefined);
+  assertMatch(describeMaintenanceEnd([shared, recurring], drained).refusal, /recurs/);
+  assertMatch(describeMaintenanceEnd([shared, shared], drained).question, /2 maintenances.* drain/);
+});
+
+Deno.test("the errors of a form name its labels", () => {
+  assertEquals(
+    ["field for: bad", 'accept needs "comment" with the reason', 'no member is named "for"'].map(
+      nameFormFields,
+    ),
+    ["Duration: bad", "accept needs Comment with the reason", 'no member is named "for"'],
+  );
 });
 
 Deno.test("a silence is described and listed by what it still covers", () => {

@@ -12,6 +12,7 @@ import type {
 import { onlyWaits } from "../../../../model/views/fleet/headline.ts";
 import type { ActionRecord } from "../../../../model/views/records/json_types.ts";
 import type { SilenceRecord } from "../../../../model/views/silence_model.ts";
+import { listOccurrence, type Occurrence } from "./occurrences.ts";
 import { silenceOf } from "./silences.ts";
 import {
   compareTones,
@@ -40,8 +41,6 @@ export interface FailingCheck {
   readonly schedule: string;
   readonly check: string;
   readonly tone: Tone;
-  /** When the earliest of the failures began. */
-  readonly since: string | undefined;
   /** When the latest failure without a silence began; empty if unknown. */
   readonly newest: string;
   /** Whether none of the failures needs attention. */
@@ -74,13 +73,17 @@ export function failingChecks(
         schedule: result.schedule,
         check: result.check ?? "",
         tone: outcomeTone(result),
-        since: failures.flatMap(({ result }) => result.since ?? []).sort()[0],
         newest: open.flatMap(({ result }) => result.since ?? []).sort().at(-1) ?? "",
         isKnown: open.length === 0,
         failures,
         causes: groupsOf(failures, ({ result }) => [withoutMeasurements(result.reason ?? "")]),
       };
     }).sort(compareUrgency);
+}
+
+/** When each of some failures began, as far as that is known. */
+export function listStarts(failures: readonly MemberFailure[]): Occurrence[] {
+  return failures.flatMap(({ node, result }) => listOccurrence(node, result.since));
 }
 
 function findFailedAction(

@@ -10,8 +10,9 @@ import {
   type Silenced,
   type SilenceRecord,
 } from "../../../../model/views/silence_model.ts";
+import { isPattern } from "../../../../model/node_patterns.ts";
 import { checksOf } from "./cells.ts";
-import { scopeText } from "./words.ts";
+import { counted, listText, scopeText } from "./words.ts";
 
 /** For each kind: the state of what it covers, and the button that ends it. */
 export const KINDS = {
@@ -21,32 +22,83 @@ export const KINDS = {
   accept: { state: "accepted", end: "Withdraw" },
 } as const;
 
-/**
- * The label, confirmation question and success message of the button that removes a silence. A silence that
- * has not started is "cancelled".
- */
-export function describeRemoval(
-  silence: SilenceRecord,
-): {
+/** The label, confirmation question and success message of a button. */
+export interface ActionWords {
   readonly label: string;
   readonly submit?: string;
   readonly question: string;
   readonly done: string;
-} {
-  const { state, end } = KINDS[silence.kind];
+}
+
+type DrainedMember = Pick<MemberStatusRecord, "node" | "drain">;
+
+/** The button that removes a whole silence, as `gcheck silence remove` does. */
+export function describeRemoval(
+  silence: SilenceRecord,
+  members: readonly DrainedMember[] = [],
+): ActionWords {
+  const { kind, active, cron, nodes, target } = silence;
+  const { state, end } = KINDS[kind];
   const scope = scopeText(silence);
-  return silence.active
-    ? {
-      label: end,
-      question: `No longer ${state}: ${scope}. Alerts and repairs may start.`,
-      done: "It has ended.",
-    }
-    : {
+  const drained = members.filter(({ node, drain }) =>
+    kind === "maintenance" && drain === "failed" && coversMember(silence, node)
+  ).map(({ node }) => node);
+  const effects = "Alerts and repairs may start." +
+    (drained.length > 0
+      ? ` The drain of a failed roll-out may end too: ${listText(drained)}.`
+      : "");
+  if (cron !== undefined) {
+    return {
+      label: "Remove all windows",
+      question: `This deletes the recurring rule "${cron}" for ${scope}, with ` +
+        (active ? `its current window and all future ones. ${effects}` : "all its future windows."),
+      done: "The rule is removed.",
+    };
+  }
+  if (!active) {
+    return {
       label: "Cancel",
       submit: "Remove the plan",
       question: `Will not be ${state} as planned: ${scope}.`,
       done: "It is cancelled.",
     };
+  }
+  const isOfOne = target === undefined && nodes?.length === 1 && !isPattern(nodes[0]!);
+  return {
+    label: kind === "maintenance" && !isOfOne ? "End for all its members" : end,
+    question: `No longer ${state}: ${scope}. ${effects}`,
+    done: "It has ended.",
+  };
+}
+
+/**
+ * The button that does what `gcheck maintenance end -nodes NAME` does, and why that would be refused. Undefined
+ * if there is nothing to end.
+ */
+export function describeMaintenanceEnd(
+  silences: readonly SilenceRecord[],
+  { node, drain }: DrainedMember,
+): (ActionWords & { readonly refusal?: string }) | undefined {
+  const ending = listMaintenances(silences, node);
+  const isDrained = drain === "failed";
+  if (ending.length === 0 && !isDrained) return undefined;
+  const sentences = [
+    ending.length === 1 && `The maintenance of ${node} ends, and that of no other member.`,
+    ending.length > 1 &&
+    `All ${counted(ending.length, "maintenance")} of ${node} end, and those of no other member.`,
+    ending.length > 0 && "Alerts and repairs may start.",
+    isDrained && "The drain of its failed roll-out ends.",
+    `Load balancers use ${node} again if its checks pass.`,
+  ];
+  return {
+    label: isDrained ? "End drain" : KINDS.maintenance.end,
+    question: sentences.filter(Boolean).join(" "),
+    done: `The ${isDrained ? "drain" : "maintenance"} has ended.`,
+    ...ending.some(({ cron }) => cron !== undefined) && {
+      refusal:
+        "This maintenance recurs: wait for the end of its window, or remove all its windows.",
+    },
+  };
 }
 
 /**
@@ -65,9 +117,21 @@ export function silenceOf(
 
 /** Whether a member is in maintenance now. */
 export function isInMaintenance(silences: readonly SilenceRecord[], node: string): boolean {
-  return silences.some((each) =>
+  return listMaintenances(silences, node).length > 0;
+}
+
+function listMaintenances(silences: readonly SilenceRecord[], node: string): SilenceRecord[] {
+  return silences.filter((each) =>
     each.kind === "maintenance" && each.active && coversMember(each, node)
   );
+}
+
+/** An error of the API about a silence, with the labels of the form in place of the names of fields. */
+export function nameFormFields(message: string): string {
+  const labels = new Map([["for", "Duration"], ["nodes", "Members"], ["comment", "Comment"]]);
+  return message.replace(/; if you mean it, give "force": true/, "")
+    .replace(/^field (\w+)(?=:)/, (_, name) => labels.get(name) ?? name)
+    .replace(/(?<=needs |shorten )"(\w+)"/, (all, name) => labels.get(name) ?? all);
 }
 
 /** The silences that cover a schedule or one of its checks, or else `check`, on one of these members. */

@@ -53,19 +53,24 @@ export function needsSignature({ session }: Shell, right: Ability): boolean {
 }
 
 /**
- * A button that needs a permission and a live connection. If either is missing, a click explains why nothing
- * happens.
+ * A button that needs a permission and a live connection. If either is missing, or `refusal` says why the daemon
+ * would refuse the request, a click explains why nothing happens.
  */
 export function Guarded(
-  { right, label, onClick }: { right: Ability; label: string; onClick: () => void },
+  { right, label, refusal: given, onClick }: {
+    right: Ability;
+    label: string;
+    refusal?: string | undefined;
+    onClick: () => void;
+  },
 ): VNode {
   const shell = useShell();
   const { session, connection, notify } = shell;
   const isLive = useConnectionState(connection) === "live";
   const refusal = needsSignature(shell, right)
-    ? undefined
+    ? given
     : session.may[right]
-    ? isLive ? undefined : "The daemon is unreachable."
+    ? isLive ? given : "The daemon is unreachable."
     : describeError(session.why_not[right] ?? "this token may not do that");
   return (
     <button
@@ -81,7 +86,7 @@ export function Guarded(
 
 /** A button that sends one request. With `question`, a dialog asks first. */
 export function Action(
-  { right, label, submit = label, path, method = "POST", body, done, question }: {
+  { right, label, submit = label, path, method = "POST", body, done, question, refusal }: {
     right: Ability;
     label: string;
     /** The title and the button of the dialog, if they differ from `label`. */
@@ -90,7 +95,8 @@ export function Action(
     method?: Write["method"];
     body?: object;
     done: string;
-    question?: string;
+    question?: string | undefined;
+    refusal?: string | undefined;
   },
 ): VNode {
   const shell = useShell();
@@ -115,7 +121,7 @@ export function Action(
       </CommandDialog>,
     );
   const onClick = needsSignature(shell, right) ? showCommand : question ? ask : actAtOnce;
-  return <Guarded right={right} label={label} onClick={onClick} />;
+  return <Guarded right={right} label={label} refusal={refusal} onClick={onClick} />;
 }
 
 /** A modal form that shows the command for its fields, to be copied. `format` may throw what is missing. */
@@ -153,7 +159,7 @@ export function CommandDialog(
   );
 }
 
-/** A modal form. It stays open, with the error, if `onSubmit` fails. */
+/** A modal form. If `onSubmit` fails, it shows the error, in a notice if it was closed meanwhile. */
 export function Dialog(
   { title, submit, onSubmit, children }: {
     title: string;
@@ -162,7 +168,7 @@ export function Dialog(
     children?: ComponentChildren;
   },
 ): VNode {
-  const { showDialog } = useShell();
+  const { showDialog, notify } = useShell();
   const dialog = useRef<HTMLDialogElement>(null);
   const [isSending, setSending] = useState(false);
   const [problem, setProblem] = useState("");
@@ -175,6 +181,7 @@ export function Dialog(
       await onSubmit(new FormData(event.target as HTMLFormElement));
       close();
     } catch (error) {
+      if (!dialog.current?.open) notify(`${submit} failed. ${describeError(error)}`, "problem");
       setProblem(describeError(error));
       setSending(false);
     }

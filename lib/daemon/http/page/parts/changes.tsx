@@ -16,11 +16,13 @@ import {
   listChanges,
   listLatestChanges,
 } from "../model/changes.ts";
+import { isSpread } from "../model/occurrences.ts";
 import { finds } from "../model/search.ts";
 import { describeTarget, listText } from "../model/words.ts";
 import { Event, Gaps, selectPeriod, useHistory } from "./history.tsx";
 import { BatchLink, Card, Caution, CheckName, Empty, Loaded, Members, Some } from "./layout.tsx";
 import { Badge, Mark } from "./marks.tsx";
+import { Occurrences } from "./occurrences.tsx";
 import { Causes, Difference } from "./results.tsx";
 import { Clock, Elapsed } from "./time.tsx";
 
@@ -64,8 +66,10 @@ export function Changes(
   );
   const { files = [], too_old = [], unanswered = [], more } = replaced.data ?? {};
   const isSelected = ({ node }: { node: string }) => only?.has(node) ?? true;
-  const isFound = ({ event, files, nodes }: ChangeRow) =>
-    finds(text, { ...event, title: event?.file }) || nodes.some((node) => finds(text, { node })) ||
+  const isFound = ({ event, files, occurrences }: ChangeRow) =>
+    finds(text, { ...event, title: event?.file }) || occurrences.some((each) =>
+      finds(text, each)
+    ) ||
     files.some(({ path, check }) => finds(text, { check, title: path }));
   return (
     <Loaded resource={useHistory(route, query)}>
@@ -112,17 +116,30 @@ export function Changes(
   );
 }
 
-function keyOf({ at, nodes, event, files }: ChangeRow): string {
-  return [at, nodes[0], event?.schedule, event?.check, event?.batch, !event && files[0]?.path]
+function keyOf({ at, occurrences, event, files }: ChangeRow): string {
+  return [
+    at,
+    occurrences[0]!.node,
+    event?.schedule,
+    event?.check,
+    event?.batch,
+    !event && files[0]?.path,
+  ]
     .join();
 }
 
 function Row(
-  { row: { at, nodes, event, files }, ofOne }: { row: ChangeRow; ofOne?: boolean },
+  { row: { at, occurrences, event, files }, ofOne }: { row: ChangeRow; ofOne?: boolean },
 ): VNode {
-  const differences = files.map((file) => <File key={file.path} file={file} />);
+  const nodes = occurrences.map(({ node }) => node);
+  const details = (
+    <>
+      <Occurrences of={occurrences} noun="change" />
+      {files.map((file) => <File key={file.path} file={file} />)}
+    </>
+  );
   if (event) {
-    return <Event row={{ first: event, nodes }} ofOne={ofOne} hidesCause>{differences}</Event>;
+    return <Event row={{ first: event, nodes }} ofOne={ofOne} hidesCause>{details}</Event>;
   }
   const { schedule, check } = files[0]!;
   return (
@@ -138,7 +155,7 @@ function Row(
           {schedule ? <CheckName schedule={schedule} check={check} /> : <b>{check}</b>}
           {!ofOne && <Members names={nodes} />}
         </div>
-        {differences}
+        {details}
       </div>
     </div>
   );
@@ -207,6 +224,7 @@ export function LatestChanges(
                     </h3>
                     <span class="muted">
                       {label}
+                      {!isBatch && isSpread(change.occurrences) && ", the last"}
                       {isRunning ? " for " : isBatch ? ", " : " "}
                       <Elapsed at={at} />
                       {!isRunning && " ago"}
@@ -222,7 +240,8 @@ export function LatestChanges(
                     : (
                       <>
                         <p class="brief">{change.text}</p>
-                        <Members names={change.nodes} />
+                        <Members names={change.occurrences.map(({ node }) => node)} />
+                        <Occurrences of={change.occurrences} noun="repair" />
                       </>
                     )}
                 </div>

@@ -20,6 +20,7 @@ import { describeMarksAt, selectMarks } from "../model/graph_marks.ts";
 import {
   describeThreshold,
   describeValue,
+  findNearestSample,
   findSampleAt,
   findValueAxis,
   formatValue,
@@ -39,10 +40,21 @@ import {
 import { CheckName } from "./layout.tsx";
 import { drawPlot, type PlotInput } from "./plot.ts";
 
-/** The legend shows a member's value up to this share of the time axis beyond the end of its line. */
-const SLACK_SHARE = 0.01;
 /** A mark this near to the selected time is described. */
 const MARK_SLACK_PX = 14;
+/** By how many samples each key moves. */
+const KEY_STEPS = new Map(
+  Object.entries({
+    Home: -Infinity,
+    PageUp: -10,
+    ArrowLeft: -1,
+    ArrowUp: 0,
+    ArrowDown: 0,
+    ArrowRight: 1,
+    PageDown: 10,
+    End: Infinity,
+  }),
+);
 const UNIT_SUFFIXES = new Map([["%", " (%)"], ["/s", " per second"]]);
 
 /** The selected time, and the sample at that time, unless all lines have a gap there. */
@@ -70,7 +82,7 @@ interface GraphInput extends Pick<PlotInput, "graph" | "marks" | "colors"> {
 export function Graph(
   { graph, marks: allMarks, colors, axes, absent, ofMember }: GraphInput,
 ): VNode {
-  const { times: [fromMs, toMs], cursorMs, moveCursor } = axes;
+  const { times: [, toMs], cursorMs, moveCursor } = axes;
   const axis = useMemo(() => findValueAxis(graph), [graph]);
   const marks = useMemo(() => selectMarks(allMarks, graph), [graph, allMarks]);
   const input: PlotInput = { ...axes, graph, axis, marks, colors };
@@ -95,8 +107,8 @@ export function Graph(
     select({ atMs: sample.atMs, sample });
   };
   const readValue = (line: GraphLineRecord) => {
-    if (cursorMs !== undefined) return findSampleAt(line, cursorMs, SLACK_SHARE * (toMs - fromMs));
-    return line.current ? findSampleAt(line, line.segments.at(-1)!.times_ms.at(-1)!, 0) : undefined;
+    if (cursorMs !== undefined) return findSampleAt(line, cursorMs);
+    return line.current ? findSampleAt(line, line.segments.at(-1)!.times_ms.at(-1)!) : undefined;
   };
   const entries = [
     ...graph.lines.map((line) => ({ node: line.node, sample: readValue(line), lack: "no value" })),
@@ -240,20 +252,22 @@ function selectAt(
   return { atMs: sample?.atMs ?? timeMs, sample };
 }
 
-/** Left and right move along a line, and up and down to another line. Undefined for any other key. */
+/** The keys of `KEY_STEPS` move along a line, and up and down to another line. Undefined for any other key. */
 function selectByKey(
   { graph: { lines }, times }: PlotInput,
   current: GraphSample | undefined,
   key: string,
 ): GraphSample | undefined {
-  if (!key.startsWith("Arrow")) return undefined;
+  const step = KEY_STEPS.get(key);
+  if (step === undefined) return undefined;
   const index = lines.findIndex(({ node }) => node === current?.node);
-  if (current === undefined || index === -1) return listSamples(lines[0]!).at(-1);
+  if (current === undefined || index === -1) {
+    return listSamples(lines[0]!).at(key === "Home" ? 0 : -1);
+  }
   const lineStep = Number(key === "ArrowDown") - Number(key === "ArrowUp");
   const line = lines.at((index + lineStep) % lines.length)!;
-  const nearest = findSampleAt(line, current.atMs, Infinity)!;
-  const samples = listSamples(line);
-  const step = Number(key === "ArrowRight") - Number(key === "ArrowLeft");
-  const next = samples[samples.findIndex(({ atMs }) => atMs === nearest.atMs) + step];
-  return next !== undefined && next.atMs >= times[0] ? next : nearest;
+  const nearest = findNearestSample(line, current.atMs)!;
+  const samples = listSamples(line, [times[0], Infinity]);
+  const next = samples.findIndex(({ atMs }) => atMs === nearest.atMs) + step;
+  return samples[Math.max(0, Math.min(samples.length - 1, next))] ?? nearest;
 }

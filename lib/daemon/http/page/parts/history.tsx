@@ -30,6 +30,7 @@ import {
   type ProblemSpan,
   readSilence,
 } from "../model/events.ts";
+import { findSpan, type Occurrence } from "../model/occurrences.ts";
 import { compareTones, TONES } from "../model/tones.ts";
 import {
   clockText,
@@ -43,6 +44,7 @@ import {
 import { Choice } from "./controls.tsx";
 import { Caution, CheckName, Empty, Loaded, Members, Output, Some } from "./layout.tsx";
 import { Badge } from "./marks.tsx";
+import { Occurrences } from "./occurrences.tsx";
 import { Causes, Reason } from "./results.tsx";
 import { Clock } from "./time.tsx";
 
@@ -253,10 +255,24 @@ function Folded({ rows, ofOne }: { rows: readonly EventRow[]; ofOne?: boolean })
   );
 }
 
-/** The link to the history of all members up to the start of a failure. */
-export function ChangesBefore({ since }: { since: string }): VNode {
-  const until = new Date(Date.parse(since) + AFTER_MS).toISOString();
+/**
+ * The link to the history of all members up to the start of some failures. Nothing if one link cannot show the
+ * starts of all.
+ */
+export function ChangesBefore({ starts }: { starts: readonly Occurrence[] }): VNode | null {
+  const [firstMs, lastMs] = findSpan(starts);
+  if (starts.length === 0 || lastMs - firstMs > AFTER_MS) return null;
+  const until = new Date(firstMs + AFTER_MS).toISOString();
   return <a href={href({ view: "history", query: { until } })}>What changed before?</a>;
+}
+
+/** The starts of some failures, if they differ, each with the link to its history. */
+export function FailureStarts({ starts }: { starts: readonly Occurrence[] }): VNode {
+  return (
+    <Occurrences of={starts} noun="failure" detail="began">
+      {(each) => <ChangesBefore starts={[each]} />}
+    </Occurrences>
+  );
 }
 
 /** The change of a silence, with its period in local times. */
@@ -300,7 +316,7 @@ export function CheckHistory(
           { label: node, href: href({ view: "members", name: node }), periods }
         )).sort((a, b) => compareNaturally(a.label, b.label));
         const only = new Set(members.map(({ node }) => node));
-        const [last] = periods.filter(({ fromMs }) => fromMs > -Infinity)
+        const [last] = periods.filter(({ fromMs, isDeploy }) => fromMs > -Infinity && !isDeploy)
           .sort((a, b) => b.fromMs - a.fromMs);
         return (
           <>
@@ -308,7 +324,7 @@ export function CheckHistory(
             {last && periods.every(({ toMs }) => toMs < Infinity) && (
               <p class="padded muted">
                 The last problem began at <Clock at={last.fromMs} />.{" "}
-                <ChangesBefore since={new Date(last.fromMs).toISOString()} />
+                <ChangesBefore starts={[{ node: last.node, fromMs: last.fromMs }]} />
               </p>
             )}
             <Timeline route={route} lanes={lanes} />

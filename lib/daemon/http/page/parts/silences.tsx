@@ -6,8 +6,9 @@ import { parseNodePatterns } from "../../../../model/node_patterns.ts";
 import type { SilenceRecord, SilenceScope } from "../../../../model/views/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { useShell } from "../data/shell.ts";
+import { useStatus } from "../data/status.tsx";
 import { type MemberFailure, needsAttention } from "../model/problems.ts";
-import { describeRemoval, KINDS } from "../model/silences.ts";
+import { describeRemoval, KINDS, nameFormFields } from "../model/silences.ts";
 import { groupsOf, scopeText } from "../model/words.ts";
 import { Action, CommandDialog, Dialog, Guarded, needsSignature, send } from "./actions.tsx";
 import { Card, Some } from "./layout.tsx";
@@ -69,6 +70,7 @@ export function Silences(
 function Row({ silence }: { silence: SilenceRecord }): VNode {
   const { id, kind, effects, active, author, comment, cron, starts_at, ends_at } = silence;
   const { state } = KINDS[kind];
+  const members = useStatus({}).data?.nodes;
   return (
     <div class="item">
       <div class="lines">
@@ -95,7 +97,7 @@ function Row({ silence }: { silence: SilenceRecord }): VNode {
       </div>
       <Action
         right="silence"
-        {...describeRemoval(silence)}
+        {...describeRemoval(silence, members)}
         method="DELETE"
         path={`silences/${encodeURIComponent(id)}`}
       />
@@ -166,7 +168,9 @@ export function Silence(
     return { kind, nodes: nodes && parseNodePatterns(nodes), ...rest };
   };
   const add = (form: FormData) =>
-    send(shell, "silences", { method: "POST", body: read(form), done });
+    send(shell, "silences", { method: "POST", body: read(form), done }).catch((error) => {
+      throw new Error(nameFormFields(error.message));
+    });
   const format = (form: FormData) => formatCommand("silences", read(form));
   const input = (label: string, name: string, value = "", hint = "all") => (
     <label>

@@ -4,6 +4,7 @@
  */
 import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { useNow, useShell } from "../data/shell.ts";
+import { findSpan, isSpread, type Occurrence } from "../model/occurrences.ts";
 import { clockText, spanText, zoneText } from "../model/words.ts";
 
 /** A time in ISO 8601 or in Unix milliseconds. */
@@ -33,12 +34,19 @@ export function Remaining({ at }: TimeProps): VNode {
   return <time title={time.toString()}>{leftMs < 500 ? "due" : `in ${spanText(leftMs)}`}</time>;
 }
 
-/** How long a state has lasted: `for 5 min, since 14:02:11`; nothing without a time. */
-export function Since({ at }: { at: string | undefined }): VNode | null {
-  if (at === undefined) return null;
-  return (
-    <>
-      for <Elapsed at={at} />, since <Clock at={at} />
-    </>
-  );
+/** How long a state has lasted on some members: `for 5 min, since 14:02:11`; nothing without a time. */
+export function Since({ starts }: { starts: readonly Occurrence[] }): VNode | null {
+  if (starts.length === 0) return null;
+  const [firstMs, lastMs] = findSpan(starts);
+  return isSpread(starts)
+    ? (
+      <>
+        for <Elapsed at={firstMs} /> on the first, and <Elapsed at={lastMs} /> on the last
+      </>
+    )
+    : (
+      <>
+        for <Elapsed at={firstMs} />, since <Clock at={firstMs} />
+      </>
+    );
 }

@@ -12,6 +12,7 @@ import { DOWN } from "../../../../model/views/view/labels.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../../base/npm/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href } from "../data/route.ts";
+import { useShell } from "../data/shell.ts";
 import {
   type BatchPhase,
   describeDuration,
@@ -136,6 +137,10 @@ function cautionsOf(report: ReportRecord): string[] {
 
 function Steps({ report, state }: { report: ReportRecord; state: BatchPhase }): VNode {
   const path = `batches/${report.batch}`;
+  const { role, name, may } = useShell().session;
+  const refusal = role === "check" && report.sender?.token !== name
+    ? `The token ${name} has not sent this batch, so this needs the role admin.`
+    : undefined;
   return (
     <>
       {report.rollout && state.tone === "busy" && (
@@ -143,12 +148,17 @@ function Steps({ report, state }: { report: ReportRecord; state: BatchPhase }): 
           right="pause"
           label="Pause"
           path={`${path}/pause`}
+          refusal={refusal}
+          question={may.cancel
+            ? undefined
+            : `The token ${name} cannot resume or cancel the roll-out afterwards: that needs the role admin.`}
           done="The roll-out is paused: running members finish, and no further stage starts."
         />
       )}
       {report.rollout?.stopped && (
         <Action
-          right="pause"
+          right="cancel"
+          refusal={refusal}
           label="Resume"
           path={`${path}/resume`}
           question="The roll-out continues on the members that it has skipped."
@@ -158,6 +168,7 @@ function Steps({ report, state }: { report: ReportRecord; state: BatchPhase }): 
       <Action
         right="cancel"
         label="Cancel batch"
+        refusal={refusal}
         path={`${path}/cancel`}
         question="Running actions are killed, and no further member starts. This cannot be undone."
         done="The batch is cancelled."

@@ -10,16 +10,18 @@ import type { ScheduleRecord } from "../../../../model/views/records/schedule_re
 import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
+import { useShell } from "../data/shell.ts";
 import { useCheckStatus } from "../data/status.tsx";
 import { cellOf, checksOf, type GridCell } from "../model/cells.ts";
-import { failingChecks, type MemberFailure } from "../model/problems.ts";
+import { describeSpan, listOccurrence } from "../model/occurrences.ts";
+import { failingChecks, listStarts, type MemberFailure } from "../model/problems.ts";
 import { silencesOf } from "../model/silences.ts";
 import { compareTones, type Tone } from "../model/tones.ts";
 import { counted, describeTarget, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
 import { LatestChanges } from "../parts/changes.tsx";
 import { CheckGraphs } from "../parts/graphs.tsx";
-import { ChangesBefore, CheckHistory, Range } from "../parts/history.tsx";
+import { ChangesBefore, CheckHistory, FailureStarts, Range } from "../parts/history.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
 import { Card, Empty, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
 import { Badge, Counts, Mark } from "../parts/marks.tsx";
@@ -31,7 +33,7 @@ import {
   SilenceBadges,
   Silences,
 } from "../parts/silences.tsx";
-import { Clock, Since } from "../parts/time.tsx";
+import { Since } from "../parts/time.tsx";
 import { RunNow, ScheduleNotice } from "./schedules.tsx";
 
 /** A longer value of a field gets lines of its own. */
@@ -178,9 +180,12 @@ function Group(
   const [{ tone, label }] = cells;
   const names = new Set(cells.map(({ member }) => member.node));
   const own = failures.filter(({ node }) => names.has(node));
-  const since = own.flatMap(({ result }) => result.since ?? []).sort()[0];
+  const starts = listStarts(own);
+  const nowMs = useShell().connection.now();
   const reason = reasonOf(cells[0]);
-  const lastAt = tone === "unknown" && cells.flatMap(({ last }) => last?.at ?? []).sort().at(-1);
+  const lastResults = tone === "unknown" && starts.length === 0
+    ? cells.flatMap(({ member, last }) => listOccurrence(member.node, last?.at))
+    : [];
   const detailed = cells.filter(({ result }) => result?.output || result?.action?.output);
   const measured = cells.filter(({ result }) => result?.performance?.length);
   return (
@@ -193,15 +198,12 @@ function Group(
         <div class="inline">
           <Members names={[...names]} />
           <span class="muted">
-            {label} <Since at={since} />
-            {lastAt && !since && (
-              <>
-                at <Clock at={lastAt} />
-              </>
-            )}
+            {label} <Since starts={starts} />
+            {lastResults.length > 0 && describeSpan(lastResults, nowMs)}
           </span>
-          {since && <ChangesBefore since={since} />}
+          <ChangesBefore starts={starts} />
         </div>
+        <FailureStarts starts={starts} />
         {tone === "unknown" && cells.length === 1 && <Reason of={cells[0].result ?? {}} />}
         <Remedies failures={own} />
         <Some of={measured} first={10}>

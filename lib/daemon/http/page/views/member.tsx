@@ -22,7 +22,7 @@ import { lacksRun } from "../model/cells.ts";
 import { periodsOf } from "../model/events.ts";
 import { describeSignatures, describeUpdates } from "../model/hosts.ts";
 import { failingChecks, type MemberFailure, openAbsences } from "../model/problems.ts";
-import { isInMaintenance, silenceOf } from "../model/silences.ts";
+import { describeMaintenanceEnd, isInMaintenance, silenceOf } from "../model/silences.ts";
 import {
   compareTones,
   isRepairing,
@@ -69,6 +69,7 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
   const isUnseen = current?.drain === "failed"
     ? !silenceOf(silences, current)
     : openAbsences(current ? [current] : [], silences).length > 0;
+  const ending = describeMaintenanceEnd(silences, { node: name, drain: current?.drain });
   const badge = current && (
     <>
       <Badge tone={memberTone(current)} label={memberLabel(current)} />
@@ -81,7 +82,9 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
         {resource.data && (
           <>
             {current && <AcknowledgeAbsence nodes={isUnseen ? [name] : []} />}
-            {current?.drain === "failed" && <EndDrain name={name} endsMore={inMaintenance} />}
+            {ending && (
+              <Action right="silence" path="maintenance/end" body={{ nodes: [name] }} {...ending} />
+            )}
             {!inMaintenance && <Silence kind="maintenance" scope={{ nodes: [name] }} />}
             <Silence scope={{ nodes: [name] }} />
           </>
@@ -149,23 +152,6 @@ function Drain({ member: { drain_reason: reason } }: { member: MemberStatusRecor
       {" "}
       {batch && <a href={href({ view: "batches", name: batch })}>See the roll-out.</a>}
     </Caution>
-  );
-}
-
-/**
- * The button that ends a drain left by a failed change. The same request also ends the member's maintenance.
- */
-function EndDrain({ name, endsMore }: { name: string; endsMore: boolean }): VNode {
-  return (
-    <Action
-      right="silence"
-      label="End drain"
-      path="maintenance/end"
-      body={{ nodes: [name] }}
-      question={`Load balancers use ${name} again if its checks pass.` +
-        (endsMore ? " Its maintenance ends too." : "")}
-      done="The drain has ended."
-    />
   );
 }
 

@@ -18,7 +18,8 @@ import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
 import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
 import { describeExpired } from "../../../../model/views/view/expired.ts";
-import { absences, type FailingCheck, openAbsences } from "../model/problems.ts";
+import { describeSpan, listOccurrence } from "../model/occurrences.ts";
+import { absences, type FailingCheck, listStarts, openAbsences } from "../model/problems.ts";
 import { finds, foundMembers } from "../model/search.ts";
 import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
 import { counted, groupsOf, timingText } from "../model/words.ts";
@@ -26,7 +27,7 @@ import { Bar, Legend, type ShownAvailability, useAvailability } from "../parts/a
 import { LatestChanges } from "../parts/changes.tsx";
 import { Deploys, PastDeploys } from "../parts/deploys.tsx";
 import { Filter } from "../parts/controls.tsx";
-import { Range } from "../parts/history.tsx";
+import { FailureStarts, Range } from "../parts/history.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
 import {
   Card,
@@ -50,7 +51,7 @@ import {
   Silences,
 } from "../parts/silences.tsx";
 import { memberTile, type Tile, Tiles } from "../parts/tiles.tsx";
-import { Clock, Since } from "../parts/time.tsx";
+import { Since } from "../parts/time.tsx";
 import { Rollouts } from "./batches.tsx";
 import { FirstSchedule, RunNow, ScheduleNotice } from "./schedules.tsx";
 import { describeDegradations } from "../../../../model/views/degradation.ts";
@@ -261,7 +262,8 @@ function Schedule(
 }
 
 function Check({ failing }: { failing: FailingCheck }): VNode {
-  const { schedule, check, tone, since, failures, causes } = failing;
+  const { schedule, check, tone, failures, causes } = failing;
+  const starts = listStarts(failures);
   const { title } = failures[0]!.result;
   return (
     <div class="item problem">
@@ -275,8 +277,9 @@ function Check({ failing }: { failing: FailingCheck }): VNode {
           <SilenceBadges failures={failures} />
         </div>
         <p class="muted">
-          On {counted(failures.length, "member")} <Since at={since} />
+          On {counted(failures.length, "member")} <Since starts={starts} />
         </p>
+        <FailureStarts starts={starts} />
       </div>
       <Acknowledge failures={failures} />
       <div class="causes">
@@ -304,6 +307,7 @@ function Check({ failing }: { failing: FailingCheck }): VNode {
 function Absences(
   { members, open }: { members: readonly MemberStatusRecord[]; open: readonly string[] },
 ): VNode | null {
+  const nowMs = useShell().connection.now();
   const groups = absences(members);
   if (groups.length === 0) return null;
   return (
@@ -314,7 +318,9 @@ function Absences(
             const [first] = same;
             const nodes = same.map(({ node }) => node);
             const unseen = nodes.filter((node) => open.includes(node));
-            const heard = same.flatMap(({ stale, heard_at }) => stale ? heard_at ?? [] : []).sort();
+            const heard = same.flatMap(({ node, stale, heard_at }) =>
+              stale ? listOccurrence(node, heard_at) : []
+            );
             const isFailing = first.standing === "failing";
             const isNamed = nodes.length <= NAMED_MEMBERS_MAX;
             return (
@@ -334,11 +340,7 @@ function Absences(
                   </div>
                   <p class="muted">
                     {first.reason && describeError(first.reason)}
-                    {heard.length > 0 && (
-                      <>
-                        {" "}Last results at <Clock at={heard.at(-1)!} />.
-                      </>
-                    )}
+                    {heard.length > 0 && ` Last results ${describeSpan(heard, nowMs)}.`}
                   </p>
                   {!isNamed && <Members names={nodes} />}
                 </div>

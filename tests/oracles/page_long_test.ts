@@ -1,0 +1,128 @@
+/** The buttons, summaries and filters of the web UI in Debian's Chromium, with real daemons. */
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { print } from "../../scripts/print.ts";
+import { hasChromium, startBrowser } from "../support/browser.ts";
+import { TestCluster } from "../support/cluster.ts";
+import { freePort } from "../support/free_port.ts";
+import { audit, press, see, TIMEOUT_MS } from "../support/page_steps.ts";
+
+if (!hasChromium()) print("skipped: buttons and summaries: chromium is not installed");
+
+Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() }, async (t) => {
+  await using cluster = new TestCluster();
+  const origin = `http://127.0.0.1:${freePort()}/`;
+  await cluster.add("web-1", { flags: [`-http=${new URL(origin).host}`] });
+  await cluster.add("web-2");
+  await cluster.together();
+  const gcheck = async (...args: string[]) => {
+    const { code, stdout, stderr } = await cluster.origin.gcheck(args);
+    assertEquals(code, 0, stdout + stderr);
+    return stdout;
+  };
+  const broken = (node: string) => cluster.path(`broken-${node}`);
+  const file = cluster.writeChecks("base.json", {
+    shop: {
+      type: "command",
+      command: `test ! -e ${broken("$GOSSIPCHECK_NODE")} || { echo status=503 >&2; exit 1; }`,
+    },
+    root: { type: "file_exists", path: "/", title: "The top directory" },
+  });
+  await gcheck("schedule", "add", "base", "-every=1s", `-file=${file}`);
+  await gcheck("token", "create", "olga", "-role=operator", `-out=${cluster.path("token")}`);
+
+  await using chromium = await startBrowser();
+  const page = await chromium.browser.newPage();
+  page.setDefaultTimeout(TIMEOUT_MS);
+  const errors: string[] = [];
+  page.on("pageerror", (error) => errors.push(String(error)));
+  const open = (route: string) => page.goto(`${origin}#/${route}`);
+  const pressDisabled = (name: string) =>
+    page.getByRole("button", { name, disabled: true }).press("Enter");
+  await open("members/web-2");
+  await page.getByLabel("Or paste a token").fill(
+    Deno.readTextFileSync(cluster.path("token")).trim(),
+  );
+  await press(page, "Log in");
+
+  await t.step("a member leaves a shared maintenance, and the other stays", async () => {
+    await gcheck("maintenance", "start", "-nodes=web-1,web-2");
+    await press(page, "End maintenance");
+    await press(page, "End maintenance", "dialog");
+    await see(page, "The maintenance has ended.");
+    const { silences } = JSON.parse(await gcheck("-output=json", "silence", "list"));
+    assertEquals(silences.map(({ nodes }) => nodes), [["web-1"]]);
+    await gcheck("maintenance", "end");
+  });
+
+  await t.step("a recurring maintenance is removed only by a button that says so", async () => {
+    const from = `-from=${new Date(Date.now() - 120_000).toISOString()}`;
+    await gcheck("maintenance", "start", "-nodes=web-2", "-cron=* * * * *", "-for=5m", from);
+    await pressDisabled("End maintenance");
+    await see(page, "This maintenance recurs");
+    await press(page, "Remove all windows");
+    await see(page, "its current window and all future ones");
+    await press(page, "Remove all windows", "dialog");
+    await see(page, "The rule is removed.");
+  });
+
+  await t.step("a mistyped member is refused, also after the dialog was closed", async () => {
+    const closed = Promise.withResolvers<void>();
+    await page.route(/\/silences$/, (route) => closed.promise.then(() => route.continue()));
+    await press(page, "Maintenance");
+    await page.locator("dialog").getByLabel("Members").fill("wbe-2");
+    await press(page, "Start maintenance", "dialog");
+    await press(page, "Close", "dialog");
+    closed.resolve();
+    await page.getByRole("status").getByText(/^Start maintenance failed\..*wbe-2/).waitFor();
+    await page.unrouteAll();
+    await press(page, "Dismiss", ".notices");
+    assertEquals(await gcheck("silence", "list"), "no silences\n");
+  });
+
+  await t.step("an operator is warned that she cannot resume a roll-out", async () => {
+    const gate = cluster.path("gate");
+    const command = `for i in $(seq 600); do test -e ${gate} && break; sleep 0.5; done`;
+    await gcheck("-batch-size=1", "-no-wait", "run", command);
+    await open("batches");
+    await page.getByRole("link", { name: "for i in" }).click();
+    await press(page, "Pause");
+    await see(page, "cannot resume or cancel");
+    await press(page, "Pause", "dialog");
+    await pressDisabled("Resume");
+    await page.getByRole("status").getByText("this needs the role admin").waitFor();
+    Deno.writeTextFileSync(gate, "");
+    const id = page.url().split("/").at(-1);
+    await gcheck("cancel", id);
+    const { rollout } = JSON.parse(
+      (await cluster.origin.gcheck(["-output=json", "results", id])).stdout,
+    );
+    assertEquals([rollout.stage, rollout.stages], [1, 2]);
+  });
+
+  await t.step("a clean deploy is no problem", async () => {
+    const path = cluster.path("motd-{{node.name}}");
+    const role = cluster.writeChecks("app.json", {
+      motd: { type: "file_equals", path, content: "hello\n", mode: "0644", repair: true },
+    });
+    await gcheck("deploy", role, "-nodes=web-1", "-every=1h", "-stage-delay=0s");
+    await open("check/app/motd");
+    await page.locator(".event").getByText("deployed").first().waitFor();
+    assertEquals(await page.getByText("The last problem began").count(), 0);
+  });
+
+  await t.step("members that fail for one reason keep their own starts", async () => {
+    await open("check/base/shop");
+    Deno.writeTextFileSync(broken("web-2"), "");
+    await see(page, /failing for ([2-9]|\d\d) s, since/);
+    Deno.writeTextFileSync(broken("web-1"), "");
+    await page.getByText(/^2 failures began between /).click();
+    const rows = page.locator("details p", { hasText: "What changed before?" });
+    assertMatch((await rows.allTextContents()).join(), /^web-2 at .*,web-1 at /);
+    const links = await rows.locator("a").evaluateAll((all) => all.map(({ href }) => href));
+    assertEquals(new Set(links).size, 2);
+    assertStringIncludes(await page.locator("main").textContent(), " on the first, and ");
+    await audit(page);
+  });
+
+  assertEquals(errors, []);
+});
