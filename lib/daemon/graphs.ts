@@ -145,7 +145,7 @@ function markDeploys(
     store.mark(isRollback ? "rollback" : "deploy", schedule);
   });
   events.on("repair_ended", ({ schedule, deployment }) => {
-    if (deployment !== undefined) store.mark("deploy", schedule);
+    if (deployment !== undefined) store.markRepair(schedule);
   });
 }
 

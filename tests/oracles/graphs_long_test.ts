@@ -133,6 +133,10 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     }
     await plot.press("ArrowUp");
     await until(async () => assertMatch(await readout(), /^web-1: 12 ms at /));
+    await plot.press("Home");
+    const first = await readout();
+    await plot.press("End");
+    await until(async () => assert(await readout() !== first));
     await audit(page);
   });
 
@@ -204,6 +208,8 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     await client.stop("SIGKILL");
     Deno.writeTextFileSync(gate, "");
     await see(page, "gcheck schedule rollback app");
+    await page.goto(`${origin}#/schedules`);
+    await see(page, "deploy abandoned");
   });
 
   await t.step("a member that does not answer is named, and delays only the details", async () => {
@@ -242,6 +248,7 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
       );
       assertEquals([boxes.length, new Set(boxes).size], [3, 1]);
     });
+    assertMatch(await page.locator(".graph-legend a").first().getAttribute("href"), /since=30d$/);
     await page.locator(".plot").first().hover();
     await until(async () => assertEquals(await page.locator(".cursor").count(), 3));
     await audit(page);

@@ -110,10 +110,39 @@ Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() },
     assertEquals(await page.getByText("The last problem began").count(), 0);
   });
 
+  await t.step("a filter applies to the availability, and stays across the tabs", async () => {
+    const filter = async (text: string) => {
+      await page.getByRole("searchbox").fill(text);
+      await page.keyboard.press("Enter");
+    };
+    const figure = (text: RegExp) =>
+      page.locator(".summary", { hasText: "base" }).getByRole("img", { name: text }).waitFor();
+    Deno.writeTextFileSync(broken("web-2"), "");
+    await open("check/base/shop");
+    await see(page, /failing for ([3-9]|\d\d) s, since/);
+    await open("");
+    await figure(/: \d\d?(\.\d+)? %/);
+    await filter("web-1");
+    await figure(/: 100 %/);
+    await page.getByRole("link", { name: "Schedules" }).click();
+    await page.getByRole("link", { name: "Members" }).click();
+    await page.waitForURL(/members\?nodes=web-1$/);
+    await filter("status=503");
+    await page.locator(".tile", { hasText: "web-2" }).waitFor();
+    await filter("top directory");
+    await page.locator(".tile").nth(1).waitFor();
+    await open("history?text=olga");
+    await see(page, "maintenance ended");
+    await open("history");
+    await see(page, "roll-out, later cancelled");
+    await page.locator("header").getByText("as olga").waitFor();
+    await open("history?until=garbage");
+    await see(page, "See all up to now");
+    assertEquals(await page.getByText("Inval").count(), 0);
+  });
+
   await t.step("members that fail for one reason keep their own starts", async () => {
     await open("check/base/shop");
-    Deno.writeTextFileSync(broken("web-2"), "");
-    await see(page, /failing for ([2-9]|\d\d) s, since/);
     Deno.writeTextFileSync(broken("web-1"), "");
     await page.getByText(/^2 failures began between /).click();
     const rows = page.locator("details p", { hasText: "What changed before?" });

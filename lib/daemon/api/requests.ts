@@ -322,7 +322,10 @@ export const REQUESTS = {
       schedule: optional(FREE_TEXT),
       /** Only this check of that schedule. */
       check: optional(FREE_TEXT),
+      /** Only these members. */
+      target: optional(TARGET),
     },
+    addedFields: { target: "0.14.0" },
     last: "availability",
   }),
   /** Lists the silences that have not ended, in the order of their ends. */

@@ -2,6 +2,7 @@
  * Availability: how long schedules and checks were healthy during each step of a period.
  * @module
  */
+import type { Target } from "../target.ts";
 import type { Integer, Time } from "./records/json_types.ts";
 import { isoTime } from "./text/times.ts";
 
@@ -34,6 +35,8 @@ export interface AvailabilityQuery {
   readonly period: Period;
   readonly schedule?: string;
   readonly check?: string;
+  /** Default: all members. */
+  readonly target?: Target;
 }
 
 /** The timeline of a check. If `check` is absent, the timeline of the whole schedule. */

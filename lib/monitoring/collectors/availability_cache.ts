@@ -22,7 +22,7 @@ export class AvailabilityCache {
 
   /** Returns the cached answer, or else that of `gather`. */
   get(query: AvailabilityQuery, gather: () => Promise<Availability>): Promise<Availability> {
-    const key = JSON.stringify([query.period, query.schedule, query.check]);
+    const key = JSON.stringify([query.period, query.schedule, query.check, query.target]);
     const known = this.#answers.get(key);
     if (known !== undefined) return known;
     const gathered = gather();

@@ -393,7 +393,7 @@ export class Fleet implements FleetView {
     const downForMs = (name: string) => this.downForMs(name);
     const gather = (status: FleetStatus) =>
       gatherAvailability(query, status, { calls, nowMs: clock.wallMs(), downForMs });
-    return this.#availabilities.get(query, () => this.status().then(gather));
+    return this.#availabilities.get(query, () => this.status(query.target).then(gather));
   }
 
   /** Stores the state, and sends nothing more. */

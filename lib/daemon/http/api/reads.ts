@@ -263,9 +263,11 @@ export async function availability(
 ): Promise<AvailabilityRecord> {
   const { period = "day", schedule, check } = query;
   mustKnowCheck(query, await client.schedules());
+  if (query.nodes) mustKnowNames(query, await client.members());
+  const target = query.target || query.nodes ? targetOf(query) : undefined;
   return availabilityRecord(
     period,
-    await client.ask({ type: "availability", period, schedule, check }),
+    await client.ask({ type: "availability", period, schedule, check, target }),
   );
 }
 

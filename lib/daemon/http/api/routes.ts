@@ -209,7 +209,7 @@ export const ROUTES: readonly ApiRoute[] = [
     method: "GET",
     path: "/availability",
     summary: "The availability of each schedule, or of the checks of one schedule",
-    query: ["period", "schedule", "check"],
+    query: ["period", "schedule", "check", "target", "nodes"],
     response: "Availability",
     isShared: true,
     answer: ({ client, query }) => reads.availability(client, query),

@@ -15,7 +15,7 @@ import {
 import type { SessionRecord } from "../api/types.ts";
 import { Connection } from "./data/connection.ts";
 import { describeError } from "./data/request.ts";
-import { href, parseRoute, type Route } from "./data/route.ts";
+import { href, type PageQuery, parseRoute, type Route } from "./data/route.ts";
 import { SHELL, type Shell, useConnectionState, useShell } from "./data/shell.ts";
 import { FleetStatus } from "./data/status.tsx";
 import { useClusterTitle } from "./data/tab.ts";
@@ -41,7 +41,7 @@ const NOTICE_MS = 6_000;
 
 const CONNECTION_LABELS = { live: "Live from", waiting: "Connecting to", lost: "Lost" };
 
-/** The tabs. The filter is kept between those that have one. */
+/** The tabs. Those that have a filter get the last one. */
 const TABS = [
   { view: "", label: "Overview", hasFilter: true },
   { view: "members", label: "Members", hasFilter: true },
@@ -112,7 +112,13 @@ export function App(
 function Header({ route, onLogOut }: { route: Route; onLogOut: () => void }): VNode {
   const { session, connection } = useShell();
   const state = useConnectionState(connection);
-  const { target, nodes, text } = route.query;
+  const filter = useRef<PageQuery>({});
+  if (
+    route.name === undefined && TABS.some(({ view, hasFilter }) => hasFilter && view === route.view)
+  ) {
+    const { target, nodes, text } = route.query;
+    filter.current = { target, nodes, text };
+  }
   useClusterTitle(session.cluster);
   return (
     <header>
@@ -127,7 +133,7 @@ function Header({ route, onLogOut }: { route: Route; onLogOut: () => void }): VN
           {TABS.map(({ view, label, hasFilter }) => (
             <a
               key={view}
-              href={href({ view, query: hasFilter ? { target, nodes, text } : {} })}
+              href={href({ view, query: hasFilter ? filter.current : {} })}
               aria-current={view === route.view ? "page" : undefined}
             >
               {label}
@@ -140,6 +146,7 @@ function Header({ route, onLogOut }: { route: Route; onLogOut: () => void }): VN
             `${session.name} with ${session.role} permissions`}
         >
           <span class="verb">{CONNECTION_LABELS[state]}</span> {session.node}
+          <span class="verb">{` as ${session.name}`}</span>
         </span>
         <button type="button" class="theme" aria-label="Change the theme" onClick={toggleTheme} />
         <button type="button" class="link" onClick={onLogOut}>Log out</button>

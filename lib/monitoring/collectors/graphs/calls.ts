@@ -22,7 +22,7 @@ import { SCHEDULE_NAME } from "../../../model/schedule_codec.ts";
 import { computeMargin, type ValueThreshold } from "../../../model/thresholds.ts";
 import { RETENTION_MS } from "./graph_clock.ts";
 import { MARK_KINDS, MARKS_MAX, type TimeMark } from "./marks.ts";
-import { listSegments, type Segment } from "./samples.ts";
+import { listSegments, type Sample, type Segment } from "./samples.ts";
 import { DAY_MS } from "./time_series.ts";
 import { LONG_SAMPLES_MAX, type ValueArchive } from "./value_archive.ts";
 import {
@@ -205,6 +205,13 @@ export function serveValues(
     const stored = explain && store.read(request, findStartMs(request));
     return { ...stored, values: stored?.values.map((it) => ({ ...it, ...explain!(it) })) ?? [] };
   };
+  const listAged = (samples: readonly Sample[]) => {
+    const nowMs = store.clock.correct(store.clock.read());
+    return listSegments(
+      samples.map((it) => ({ ...it, atMs: store.clock.correct(it.atMs) })),
+      nowMs,
+    );
+  };
   calls.serve(MARGIN, (request) => {
     const { severity = 0, values, isFull = false, hasLongLabel } = read(request);
     const current = values.filter(({ latest }) => latest !== undefined);
@@ -229,7 +236,7 @@ export function serveValues(
       isCurrent: value.latest !== undefined,
       thresholds: value.thresholds.slice(0, THRESHOLDS_MAX),
       segments: sampled.has(encodeValueName(value))
-        ? listSegments(archive.listSamples(value, request.spanMs ?? DAY_MS), store.clock.read())
+        ? listAged(archive.listSamples(value, request.spanMs ?? DAY_MS))
         : [],
       description: value.description,
     }));
@@ -237,8 +244,9 @@ export function serveValues(
   calls.serve(MARKS, (request) => {
     const startMs = findStartMs(request);
     const marks = findMeanings(request) ? store.listMarks(request, startMs) : [];
-    const nowMs = store.clock.read();
-    const findAge = (timeMs: number) => Math.max(0, Math.floor(nowMs - Math.max(startMs, timeMs)));
+    const nowMs = store.clock.correct(store.clock.read());
+    const findAge = (timeMs: number) =>
+      Math.max(0, Math.floor(nowMs - store.clock.correct(Math.max(startMs, timeMs))));
     return {
       isStored: archive.isStored,
       marks: marks.map(({ kind, schedule, fromMs, toMs }) => (

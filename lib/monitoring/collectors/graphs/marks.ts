@@ -7,8 +7,6 @@
 export const MARKS_MAX = 200;
 /** The kinds of marks. */
 export const MARK_KINDS = ["failure", "deploy", "rollback", "reboot"] as const;
-/** The changes of a schedule within this time are one mark. */
-const SAME_CHANGE_MS = 60_000;
 
 /** A time, or a span of time, by the `GraphClock`. */
 export interface TimeMark {
@@ -40,8 +38,7 @@ export function addFailure(failures: TimeMark[], failure: TimeMark): void {
 /** Adds a deploy, a rollback or a reboot, unless it repeats the last one. Evicts the oldest of its kind. */
 export function addMemberMark(marks: TimeMark[], mark: TimeMark): void {
   const last = marks.findLast(({ schedule }) => schedule === mark.schedule);
-  const sameMs = mark.schedule === undefined ? 0 : SAME_CHANGE_MS;
-  if (last?.kind === mark.kind && mark.fromMs - last.fromMs <= sameMs) return;
+  if (last?.kind === mark.kind && mark.fromMs <= last.fromMs) return;
   marks.push(mark);
   const alike = marks.filter(({ kind }) => kind === mark.kind);
   if (alike.length > MARKS_MAX) marks.splice(marks.indexOf(alike[0]!), 1);

@@ -15,9 +15,10 @@ import {
   optional,
   row,
   text,
+  trailing,
 } from "../../../base/msgpack_codec.ts";
 import { SCHEDULE_NAME } from "../../../model/schedule_codec.ts";
-import type { ClockState } from "./graph_clock.ts";
+import { type ClockCorrection, type ClockState, CORRECTIONS_MAX } from "./graph_clock.ts";
 import { MARK_KINDS, type TimeMark } from "./marks.ts";
 import type { Sample } from "./samples.ts";
 import { TICK_MS } from "./time_series.ts";
@@ -99,7 +100,14 @@ const MARKS = list(row<TimeMark>({
 
 /** One row of the log of changes. */
 export const SAVED_VALUES: Codec<SavedValues> = row<SavedValues>({
-  clock: row<ClockState>({ lastMs: number, skewMs: number, shownFromMs: optional(number) }),
+  clock: row<ClockState>({
+    lastMs: number,
+    skewMs: number,
+    shownFromMs: optional(number),
+    corrections: trailing(
+      list(row<ClockCorrection>({ fromMs: number, aheadMs: number }), CORRECTIONS_MAX),
+    ),
+  }),
   bootId: optional(text({ max: TEXT_MAX_BYTES })),
   nextId: count(),
   marks: MARKS,

@@ -219,6 +219,34 @@ test("a wrong system clock neither reorders nor expires samples", async (member)
   assertEquals(draw(member), "");
 });
 
+test("a clock that was ahead for a while moves no sample, also after a restart", async (member) => {
+  const readAges = (spanMs = RETENTION_MS) => {
+    const { clock } = member.store;
+    const nowMs = clock.correct(clock.read());
+    return member.read(spanMs).x.map(({ atMs }) =>
+      Math.round((nowMs - clock.correct(atMs)) / MINUTE_MS)
+    );
+  };
+  for (const errorMs of [0, 3 * HOUR_MS, 0, 2 * HOUR_MS, 0]) {
+    member.clockErrorMs = errorMs;
+    await measure(member, [1]);
+  }
+  assertEquals(readAges(HOUR_MS), [5, 4, 3, 2, 1]);
+  await member.archive.close();
+  await member.time.pass(6 * HOUR_MS);
+  member.start("second");
+  assertEquals(readAges(DAY_MS), [365, 364, 363, 362, 361]);
+});
+
+test("each deploy has a mark, which its repairs share", async (member) => {
+  for (let deploys = 0; deploys < 2; deploys++) {
+    member.store.mark("deploy", "app");
+    await member.time.pass(5_000);
+    member.store.markRepair("app");
+  }
+  assertEquals(member.store.listMarks({ schedule: "app", check: "x" }, 0).length, 2);
+});
+
 test("a start with the clock far ahead hides the samples only until the clock is set", async (member) => {
   await measure(member, [1, 2], 2 * DAY_MS);
   member.clockErrorMs = 400 * DAY_MS;

@@ -25,6 +25,8 @@ export const VALUES_MAX = 250;
 export const LABEL_MAX_BYTES = 255;
 /** A longer range of a plugin is no threshold. */
 const RANGE_MAX_LENGTH = 100;
+/** The repairs within this time of a deploy's mark belong to it. */
+const SAME_DEPLOY_MS = 60_000;
 /** How bad an outcome is. All others count as 0. */
 const SEVERITIES: Readonly<Record<string, number>> = { warning: 1, error: 2, fail: 3 };
 /** From this severity on, a run is marked as a failure. */
@@ -174,6 +176,13 @@ export class ValueStore {
     const nowMs = this.clock.read();
     addMemberMark(this.#marks, { kind, fromMs: nowMs, toMs: nowMs, schedule });
     this.#watcher.onChange();
+  }
+
+  /** Marks a repair of a deploy, unless that deploy has just been marked. */
+  markRepair(schedule: string): void {
+    const last = this.#marks.findLast((mark) => mark.schedule === schedule);
+    if (last?.kind === "deploy" && this.clock.read() - last.fromMs <= SAME_DEPLOY_MS) return;
+    this.mark("deploy", schedule);
   }
 
   /**

@@ -45,7 +45,10 @@ export function eventLabel(
     return { tone: "edit", label: editLabel(change!, readSilence(record), Date.parse(record.at)) };
   }
   if (event === "batch") {
-    if (record.interruption) return { tone: "paused", label: `${change} ${record.interruption}` };
+    // The event has the time and the author of the start.
+    if (record.interruption) {
+      return { tone: "paused", label: `${change}, later ${record.interruption}` };
+    }
     const hasFailed = record.status === "fail";
     if (record.repaired && !hasFailed) {
       return { tone: "repaired", label: counted(record.repaired, "change") };

@@ -189,6 +189,17 @@ export function formatValue(value: number, unit: string): string {
   return isShort ? formatExactly(value * 1_000, "ms") : formatExactly(value, unit);
 }
 
+/** The labels of a vertical axis. Sizes get as many digits as make their labels differ. */
+export function labelValues(values: readonly number[], unit: string): string[] {
+  const isDistinct = (labels: string[]) => new Set(labels).size === labels.length;
+  const rounded = values.map((value) => formatValue(value, unit));
+  if (isDistinct(rounded)) return rounded;
+  const sizes = unit === "B"
+    ? [2, 3].map((digits) => values.map((value) => valueText({ label: "", value, unit }, digits)))
+    : [];
+  return sizes.find(isDistinct) ?? values.map((value) => formatExactly(value, unit));
+}
+
 /** As `formatValue`, followed by the exact value if that was rounded: `1.5 GiB (1,610,612,737 B)`. */
 export function describeValue(value: number, unit: string): string {
   const exact = isScaled(value, unit) ? ` (${formatExactly(value, unit)})` : "";

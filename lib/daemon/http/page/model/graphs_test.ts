@@ -3,6 +3,7 @@ import {
   describeThreshold,
   describeValue,
   findValueAxis,
+  labelValues,
   listGraphNotes,
   pickSample,
   toDrawnGraph,
@@ -127,5 +128,14 @@ Deno.test("the pointer names the marks near it, without the failures of other ch
     "3 failures of c on a, b between 12:00:00 and 12:00:41",
     "Deploy of s on a at 12:00:05",
     "Deploy of t on a at 12:00:30",
+  ]);
+});
+
+Deno.test("no two labels of an axis of sizes are equal", () => {
+  const label = (step: number) => labelValues([2 ** 30, 2 ** 30 + step], "B");
+  assertEquals([2 ** 29, 2 ** 24, 1].map(label), [
+    ["1 GiB", "1.5 GiB"],
+    ["1 GiB", "1.02 GiB"],
+    ["1,073,741,824 B", "1,073,741,825 B"],
   ]);
 });

@@ -28,8 +28,7 @@ export const HOST_COLUMNS: Readonly<Record<string, HostColumn>> = {
   name: { head: "Member", text: ({ status }) => status.node },
   state: {
     head: "State",
-    text: ({ status, isInMaintenance }) =>
-      isInMaintenance ? `in maintenance, ${memberLabel(status)}` : memberLabel(status),
+    text: describeState,
     rank: ({ status }) => Object.keys(TONES).indexOf(memberTone(status)),
   },
   system: {
@@ -54,6 +53,10 @@ export const HOST_COLUMNS: Readonly<Record<string, HostColumn>> = {
     text: ({ status }) => Object.entries(status.tags).map((tag) => tag.join("=")).sort().join(", "),
   },
 };
+
+function describeState({ status, isInMaintenance }: HostRow): string {
+  return isInMaintenance ? `in maintenance, ${memberLabel(status)}` : memberLabel(status);
+}
 
 /** `required` or `optional`; undefined if the member does not say. */
 export function describeSignatures(
@@ -85,9 +88,9 @@ export function sortHosts(rows: readonly HostRow[], order: string): HostRow[] {
 /** The rows as CSV, with numbers that a spreadsheet can sort, and a column for each tag. */
 export function exportHosts(rows: readonly HostRow[]): string {
   const tags = [...new Set(rows.flatMap(({ status }) => Object.keys(status.tags)))].sort();
-  const records = rows.map(({ status, host }) => ({
+  const records = rows.map(({ status, host, isInMaintenance }) => ({
     name: status.node,
-    state: memberLabel(status),
+    state: describeState({ status, host, isInMaintenance }),
     address: host?.address,
     os: host?.facts?.os,
     os_version: host?.facts?.os_version,

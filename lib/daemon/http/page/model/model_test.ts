@@ -33,7 +33,7 @@ import { flappingTexts, sectionsOf } from "./overview.ts";
 import { findSpan } from "./occurrences.ts";
 import { describeMember, failingChecks, listStarts } from "./problems.ts";
 import { listReceivers } from "./receivers.ts";
-import { filterQuery } from "./search.ts";
+import { filterQuery, findsEvent, formatFilter, foundMembers } from "./search.ts";
 import { describeMaintenanceEnd, describeRemoval, nameFormFields, silencesOf } from "./silences.ts";
 import { memberTone } from "./tones.ts";
 import {
@@ -172,7 +172,11 @@ Deno.test("the page groups a failing check by cause, the most common first", () 
   const { nodes } = statusOf([{ ...MEMBER_SAMPLE, runs }, MEMBER_SAMPLE, MEMBER_SAMPLE]);
   const found = failingChecks(nodes).map((
     { check, failures, causes },
-  ) => [check, failures, causes.map((cause) => cause.map(({ node }) => node))]);
+  ) => [
+    check,
+    new Date(findSpan(listStarts(failures))[0]).toISOString(),
+    causes.map((cause) => cause.map(({ node }) => node)),
+  ]);
   assertEquals(found, [["motd", "1970-01-01T00:00:05.000Z", [["n1", "n2"], ["n0"]]]]);
 });
 
@@ -239,9 +243,37 @@ Deno.test("the overview lists what is new, critical and unacknowledged first, an
 Deno.test("the filter of the page tells conditions, names and plain text apart", () => {
   const kinds = ["role=web", "web-*, db-[1-3]", "nginx", "refused, try again", "rule_2*", "a[,"]
     .map((text) =>
-      Object.entries(filterQuery(text, [{ node: "db-2" }])).find(([, value]) => value)![0]
+      Object.entries(filterQuery(text, [{ node: "db-2", tags: {}, results: [] }])).find((
+        [, value],
+      ) => value)![0]
     );
   assertEquals(kinds, ["target", "nodes", "text", "text", "text", "text"]);
+});
+
+Deno.test("the filter finds a reason, a state, a title and an author", () => {
+  const members = [{
+    node: "db-2",
+    tags: { role: "db" },
+    results: [{ reason: "status=503 role=db" }],
+  }];
+  const parse = (text: string) => Object.entries(filterQuery(text, members)).find(([, it]) => it);
+  assertEquals(["status=503", "role=db", '"a=b"', "db-2"].map(parse), [
+    ["text", "status=503"],
+    ["target", "role=db"],
+    ["text", "a=b"],
+    ["nodes", "db-2"],
+  ]);
+  assertEquals(formatFilter({ text: "a=b" }), '"a=b"');
+  const titled = { ...SCHEDULE, checks: [{ ...SCHEDULE.checks[0], title: "Greeting" }] };
+  const { nodes, schedules } = statusOf([HEALTHY, { ...HEALTHY, ...FAILED }], [titled]);
+  const find = (text: string) => foundMembers(text, nodes, schedules).map(({ node }) => node);
+  assertEquals(["down", "greet", "other"].map(find), [["n1"], ["n0", "n1"], []]);
+  const event = change(1, "fail", { author: { token: "olga" } });
+  assertEquals(["olga", "failing", "ci"].map((text) => findsEvent(text, event)), [
+    true,
+    true,
+    false,
+  ]);
 });
 
 Deno.test("the page escapes control characters, and isolates text from right to left", () => {
@@ -399,7 +431,7 @@ Deno.test("a tile counts only the checks of its worst kind", () => {
 Deno.test("the page does not call a roll-out failed that was only paused", () => {
   const event = { event: "batch", change: "roll-out", status: "fail" };
   assertEquals(eventLabel(event).label, "roll-out failed");
-  assertEquals(eventLabel({ ...event, interruption: "paused" }).label, "roll-out paused");
+  assertEquals(eventLabel({ ...event, interruption: "paused" }).label, "roll-out, later paused");
 });
 
 Deno.test("a job that waits for its time is not unknown on the page, unless it has missed it", () => {
@@ -489,6 +521,7 @@ Deno.test("the table of members sorts by numbers with the unknown last, and expo
     describeUpdates({ pending_updates: 0, security_updates: 2 }),
     "0 pending, 2 security",
   );
+  assertMatch(exportHosts([{ ...rows[0], isInMaintenance: true }]), /n0,"in maintenance, passing"/);
   assertMatch(exportHosts(rows), /,tags\.note\r\nn0,passing,,,,,1\.00,0,.*,'=1\+1\r\n/);
 });
 

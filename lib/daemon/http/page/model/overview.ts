@@ -46,9 +46,13 @@ export interface Section {
 
 /** The sections of a status. With `text`, only the checks that match that filter are included. */
 export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): Section[] {
-  const all = failingChecks(status.nodes, status.silences).filter(({ failures }) =>
-    failures.some(({ node, result }) => finds(text, { node, ...result }))
-  );
+  const found = status.nodes.map((member) => (
+    {
+      ...member,
+      results: member.results.filter((result) => finds(text, { node: member.node, ...result })),
+    }
+  ));
+  const all = failingChecks(found, status.silences);
   return status.schedules.map((schedule): Section => {
     const { name } = schedule;
     const failing = all.filter((each) => each.schedule === name);

@@ -3,20 +3,37 @@
  * @module
  */
 import { isPattern, matchesPattern, parseNodePatterns } from "../../../../model/node_patterns.ts";
-import type { MemberStatusRecord } from "../../../../model/views/records/fleet_records.ts";
+import type {
+  HistoryEventRecord,
+  MemberStatusRecord,
+} from "../../../../model/views/records/fleet_records.ts";
+import type { ScheduleRecord } from "../../../../model/views/records/schedule_records.ts";
 import type { PageQuery } from "../data/route.ts";
+import { checksOf } from "./cells.ts";
+import { eventLabel } from "./events.ts";
+import { memberLabel } from "./tones.ts";
 
 /**
  * Converts the filter's input to parameters: conditions as in `-target`, member names as in `-nodes`, or a
- * search string.
+ * search string. A string in double quotes is always searched for, and so is a part of a current reason.
  */
-export function filterQuery(
-  text: string,
-  members: readonly { readonly node: string }[],
-): PageQuery {
-  const isNames = /[*?,[]/.test(text) && namesMember(text, members);
-  const name = /[=<>~]/.test(text) ? "target" : isNames ? "nodes" : "text";
-  return { target: undefined, nodes: undefined, text: undefined, [name]: text };
+export function filterQuery(text: string, members: readonly MemberStatusRecord[]): PageQuery {
+  const none = { target: undefined, nodes: undefined, text: undefined };
+  const quoted = /^"([^"]+)"$/.exec(text)?.[1];
+  if (quoted !== undefined) return { ...none, text: quoted };
+  if (/[=<>~]/.test(text)) return { ...none, [isReason(text, members) ? "text" : "target"]: text };
+  return { ...none, [namesMember(text, members) ? "nodes" : "text"]: text };
+}
+
+/** The input of the filter for the parameters of a URL. */
+export function formatFilter({ target, nodes, text = "" }: PageQuery): string {
+  return target ?? nodes ?? (/^[^"]*[=<>~][^"]*$/.test(text) ? `"${text}"` : text);
+}
+
+function isReason(text: string, members: readonly MemberStatusRecord[]): boolean {
+  const key = /[\w.-]*/.exec(text)![0];
+  return !members.some(({ tags }) => Object.hasOwn(tags, key)) &&
+    members.some(({ results }) => results.some(({ reason }) => reason?.includes(text)));
 }
 
 function namesMember(text: string, members: readonly { readonly node: string }[]): boolean {
@@ -54,12 +71,26 @@ export function finds(text: string | undefined, item: Findable): boolean {
   );
 }
 
-/** The members whose name, or one of whose problems, matches a search string. */
+/** Whether a search string occurs in an event, in its label, or in the name of its author. */
+export function findsEvent(text: string | undefined, event: HistoryEventRecord): boolean {
+  const { author, signer, file } = event;
+  return finds(text, event) ||
+    [eventLabel(event).label, author?.token, author?.user, author?.comment, signer, file]
+      .some((title) => title !== undefined && finds(text, { title }));
+}
+
+/** The members whose name or state, one of whose problems, or one of whose checks in `schedules` matches. */
 export function foundMembers(
   text: string | undefined,
   members: readonly MemberStatusRecord[],
+  schedules: readonly ScheduleRecord[] = [],
 ): MemberStatusRecord[] {
+  const found = schedules.filter((schedule) =>
+    checksOf(schedule).some(({ name, title }) => finds(text, { check: name, title }))
+  );
   return members.filter((member) =>
-    finds(text, member) || member.results.some((result) => finds(text, result))
+    finds(text, { ...member, title: memberLabel(member) }) ||
+    member.results.some((result) => finds(text, result)) ||
+    found.some(({ name }) => member.schedules.includes(name))
   );
 }

@@ -125,15 +125,15 @@ function formatRounded(value: number): string {
   return Math.abs(value) < 0.001 ? SMALL_FORMAT.format(value) : numberText(value);
 }
 
-/** A measured value with its unit; bytes in the largest binary unit that fits. */
-export function valueText({ value, unit = "" }: PerformanceRecord): string {
+/** A measured value with its unit; bytes in the largest binary unit that fits, with `decimals`. */
+export function valueText({ value, unit = "" }: PerformanceRecord, decimals = 1): string {
   if (value === undefined) return "unknown";
   // JSON has `null` for a number such as 1e999.
   if (!Number.isFinite(value)) return "out of range";
   if (!isScaled(value, unit)) return `${formatRounded(value)} ${unit}`.trim();
   if (unit === "s") return spanText(1_000 * value);
   const power = Math.min(4, Math.floor(Math.log2(value) / 10));
-  const amount = Number((value / 1_024 ** power).toFixed(1));
+  const amount = Number((value / 1_024 ** power).toFixed(decimals));
   return `${numberText(amount)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
 }
 

@@ -21,8 +21,8 @@ export type ShownAvailability = ApiResource<AvailabilityRecord> & { readonly isS
 
 /**
  * The availability in the route's time range, starting at the first data. If no range is selected and the
- * cluster is less than an hour old, the finer steps of the hour are used. `query` may have `schedule` and
- * `check`.
+ * cluster is less than an hour old, the finer steps of the hour are used. `query` may have `schedule`,
+ * `check`, `target` and `nodes`.
  */
 export function useAvailability(
   route: Route,

@@ -17,7 +17,7 @@ import {
   listLatestChanges,
 } from "../model/changes.ts";
 import { isSpread } from "../model/occurrences.ts";
-import { finds } from "../model/search.ts";
+import { finds, findsEvent } from "../model/search.ts";
 import { describeTarget, listText } from "../model/words.ts";
 import { Event, Gaps, selectPeriod, useHistory } from "./history.tsx";
 import { BatchLink, Card, Caution, CheckName, Empty, Loaded, Members, Some } from "./layout.tsx";
@@ -67,9 +67,7 @@ export function Changes(
   const { files = [], too_old = [], unanswered = [], more } = replaced.data ?? {};
   const isSelected = ({ node }: { node: string }) => only?.has(node) ?? true;
   const isFound = ({ event, files, occurrences }: ChangeRow) =>
-    finds(text, { ...event, title: event?.file }) || occurrences.some((each) =>
-      finds(text, each)
-    ) ||
+    (event && findsEvent(text, event)) || occurrences.some((each) => finds(text, each)) ||
     files.some(({ path, check }) => finds(text, { check, title: path }));
   return (
     <Loaded resource={useHistory(route, query)}>

@@ -5,12 +5,12 @@
 import { h, useEffect, useRef, type VNode } from "../../../../base/npm/preact.ts";
 import { hrefWith, type Route } from "../data/route.ts";
 import { useStatus } from "../data/status.tsx";
-import { filterQuery } from "../model/search.ts";
+import { filterQuery, formatFilter } from "../model/search.ts";
 
 /** Finds a text, or selects members. The daemon parses conditions and names as `gcheck` does. */
 export function Filter({ route }: { route: Route }): VNode {
   const input = useRef<HTMLInputElement>(null);
-  const text = route.query.target ?? route.query.nodes ?? route.query.text ?? "";
+  const text = formatFilter(route.query);
   const members = useStatus({}).data?.nodes ?? [];
   const apply = () => {
     location.hash = hrefWith(route, filterQuery(input.current!.value.trim(), members));

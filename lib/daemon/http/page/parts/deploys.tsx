@@ -17,6 +17,7 @@ import {
   findRunningStage,
   hasDeploymentEnded,
   labelDeployedSchedule,
+  labelDeployment,
   selectNoteworthy,
 } from "../../../../model/views/deployment_story.ts";
 import type {
@@ -91,6 +92,16 @@ export function Deploys(
 export function PastDeploys({ only }: { only?: string }): VNode {
   const shown = useDeployments(only).noteworthy.filter(isPast);
   return <>{shown.map((record) => <DeploymentCard key={record.id} record={record} />)}</>;
+}
+
+/** The badge of a schedule of which only some members have the new version. */
+export function StagedBadge({ name }: { name: string }): VNode {
+  const owner = useDeployments(name).all?.find((record) =>
+    !hasDeploymentEnded(record) && hasSchedule(record, name)
+  );
+  if (owner?.outcome !== "abandoned") return <Badge tone="busy" label="deploying" />;
+  const { tone, label } = labelDeployment(owner);
+  return <Badge tone={tone} label={`deploy ${label}`} />;
 }
 
 /** `all` is undefined while the list loads. */

@@ -65,6 +65,8 @@ interface Selection {
 
 /** What the graphs of a card have in common, so that they can be read together. */
 export interface SharedAxes extends Pick<PlotInput, "times" | "labelLength" | "fitLabels"> {
+  /** The parameter of the range, which the links to members keep. */
+  readonly since: string | undefined;
   /** The time that is selected in any of them. */
   readonly cursorMs: number | undefined;
   readonly moveCursor: (atMs: number | undefined) => void;
@@ -163,7 +165,12 @@ export function Graph(
         {entries.map(({ node, sample, lack }) => (
           <li key={node} title={sample && `At ${clockText(sample.atMs, toMs)}`}>
             <span class="swatch" style={{ "--tone": colors.get(node) }} />
-            <a class="one-line" href={href({ view: "members", name: node })}>{node}</a>
+            <a
+              class="one-line"
+              href={href({ view: "members", name: node, query: { since: axes.since } })}
+            >
+              {node}
+            </a>
             <b>{sample ? formatValue(sample.value, graph.unit) : lack}</b>
           </li>
         ))}

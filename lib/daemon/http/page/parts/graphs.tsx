@@ -111,7 +111,12 @@ function GraphsCard(input: CardInput & GraphsSource & { ofMember: boolean }): VN
                 <Absent key={node} node={node} color={colors.get(node)} last={members.get(node)} />
               )}
             </Some>
-            <Plots key={period} {...{ source, record, colors, ofMember }} absent={listed} />
+            <Plots
+              key={period}
+              {...{ source, record, colors, ofMember }}
+              absent={listed}
+              since={route.query.since}
+            />
           </div>
         )}
       </Loaded>
@@ -161,7 +166,9 @@ interface PlotsInput {
 }
 
 /** The time axis begins with the oldest sample of all pages. */
-function Plots({ record, ...input }: PlotsInput & { record: GraphsRecord }): VNode {
+function Plots(
+  { record, since, ...input }: PlotsInput & { record: GraphsRecord; since: string | undefined },
+): VNode {
   const [laterStartMs, setLaterStartMs] = useState<Record<number, number>>({});
   const [labelLength, setLabelLength] = useState(LABEL_LENGTH_MIN);
   const [cursorMs, setCursorMs] = useState<number>();
@@ -171,6 +178,7 @@ function Plots({ record, ...input }: PlotsInput & { record: GraphsRecord }): VNo
     times: [Math.min(startMs, toMs - SPAN_MIN_MS), toMs],
     labelLength,
     fitLabels: (length) => setLabelLength((most) => Math.max(most, length)),
+    since,
     cursorMs,
     moveCursor: setCursorMs,
   };

@@ -80,7 +80,7 @@ export function Selection({ route }: { route: Route }): VNode {
   const { until, check } = route.query;
   return (
     <>
-      {check} {until && (
+      {check} {until && !Number.isNaN(Date.parse(until)) && (
         <>
           until <Clock at={until} />
         </>
@@ -289,9 +289,11 @@ function describeSilence(
 }
 
 /** Where a batch ran, who made a change, and through which member. */
-function originText({ author, signer, node, ran_on }: HistoryEventRecord): string {
+function originText({ event, author, signer, node, ran_on }: HistoryEventRecord): string {
   const who = authorText({ author: author && { ...author, atMs: 0 }, signer });
-  return `${ran_on ? `on ${ran_on}, ` : ""}${who && `by ${who} `}via ${node}`;
+  return `${ran_on ? `on ${ran_on}, ` : ""}${event === "batch" ? "sent " : ""}${
+    who && `by ${who} `
+  }via ${node}`;
 }
 
 /** The timeline and the events of a schedule, or of one of its checks, across its members. */

@@ -10,7 +10,7 @@ import type {
 } from "../../../../model/views/records/graph_records.ts";
 import {
   type AxisRange,
-  formatValue,
+  labelValues,
   listBounds,
   listThresholds,
   type ValueAxis,
@@ -60,8 +60,10 @@ export function drawPlot(element: HTMLElement, input: PlotInput): UPlot {
   const { graph, axis: { scale, range }, marks, colors, times, labelLength, fitLabels } = input;
   const columns = graph.lines.map((line) => toColumns(line, scale));
   const data = UPlot.join(columns, graph.lines.map(() => [0, EXPAND_GAPS]));
-  const label = (value: number) =>
-    Number.isFinite(value) ? escaped(formatValue(value, graph.unit)) : "";
+  const label = (values: number[]) =>
+    labelValues(values, graph.unit).map((text, at) =>
+      Number.isFinite(values[at]) ? escaped(text) : ""
+    );
   const axis = { stroke: getComputedStyle(element).color, font: FONT, grid: GRID, ticks: GRID };
   const isSize = graph.unit === "B" && scale === 1;
   const isLong = graph.unit === "s" && range[1] >= 3_600;
@@ -84,7 +86,7 @@ export function drawPlot(element: HTMLElement, input: PlotInput): UPlot {
             if (length > labelLength) fitLabels(length);
             return 20 + 6.5 * length;
           },
-          values: (_, splits) => splits.map((split) => label(split * scale)),
+          values: (_, splits) => label(splits.map((split) => split * scale)),
           ...isSize && { incrs: BYTE_STEPS },
           ...isLong && { incrs: TIME_STEPS },
         },

@@ -7,7 +7,7 @@ import type { ScheduleRecord } from "../../../../model/views/records/schedule_re
 import { Fragment, h, useMemo, type VNode } from "../../../../base/npm/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import type { Route } from "../data/route.ts";
-import { columnsOf } from "../model/cells.ts";
+import { checksOf, columnsOf } from "../model/cells.ts";
 import { finds, foundMembers } from "../model/search.ts";
 import { compareTones, memberTone, succeeded } from "../model/tones.ts";
 import { compareNaturally } from "../model/words.ts";
@@ -60,8 +60,13 @@ function Grid(
     const all = columnsOf(byName ? shown : shown.sort((a, b) => rank(a) - rank(b)));
     // The search filters the checks if it matches a check and no member's name. Otherwise it filters the
     // members.
+    const titles = new Map(
+      shown.map((
+        schedule,
+      ) => [schedule, new Map(checksOf(schedule).map(({ name, title }) => [name, title]))]),
+    );
     const found = all.filter(({ schedule, check }) =>
-      finds(text, { schedule: schedule.name, check })
+      finds(text, { schedule: schedule.name, check, title: titles.get(schedule)?.get(check) })
     );
     const isChecks = found.length > 0 && !status.nodes.some(({ node }) => finds(text, { node }));
     const members = foundMembers(isChecks ? "" : text, status.nodes)

@@ -7,7 +7,7 @@ import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import type { Route } from "../data/route.ts";
 import { isChange } from "../model/events.ts";
-import { finds } from "../model/search.ts";
+import { findsEvent } from "../model/search.ts";
 import { Choice, Filter } from "../parts/controls.tsx";
 import { Events, Gaps, Range, Selection, useHistory } from "../parts/history.tsx";
 import { Heading, Loaded } from "../parts/layout.tsx";
@@ -47,7 +47,7 @@ function List({ route, only }: { route: Route; only?: ReadonlySet<string> }): VN
   const { nodes, text } = isName ? { nodes: route.query.text, text: undefined } : route.query;
   const showsAllEvents = (node: string) => !show && (only?.has(node) ?? true);
   const isShown = (event: HistoryEventRecord) =>
-    finds(text, event) && (isChange(event) || showsAllEvents(event.node));
+    findsEvent(text, event) && (isChange(event) || showsAllEvents(event.node));
   return (
     <Loaded resource={useHistory(route, { nodes, check })}>
       {(history) => (

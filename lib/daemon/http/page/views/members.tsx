@@ -46,8 +46,12 @@ export function MembersView({ route }: { route: Route }): VNode {
         <Filter route={route} />
       </Heading>
       <Loaded resource={resource}>
-        {({ nodes, silences = [] }) => {
-          const members = foundMembers(route.query.text, nodes);
+        {({ nodes, schedules, silences = [] }) => {
+          const troubled = foundMembers(route.query.text, nodes);
+          // A check that fails selects only the members on which it fails.
+          const members = troubled.length > 0
+            ? troubled
+            : foundMembers(route.query.text, nodes, schedules);
           if (members.length === 0) return <Empty>No member is selected.</Empty>;
           return isTable
             ? <HostTable route={route} members={members} silences={silences} />

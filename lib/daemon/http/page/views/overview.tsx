@@ -13,7 +13,7 @@ import { receiverProblems } from "../../../../model/views/receiver_model.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../../base/npm/preact.ts";
 import { describeError } from "../data/request.ts";
 import { useResource } from "../data/resource.ts";
-import { href, type Route } from "../data/route.ts";
+import { href, type PageQuery, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
 import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
@@ -60,10 +60,11 @@ import { describeNotice } from "../../../../model/views/view/notices.ts";
 /** The view `#/`. */
 export function Overview({ route }: { route: Route }): VNode {
   const resource = useStatus(route.query);
-  const past = useAvailability(route);
+  const { target, nodes: names } = route.query;
+  const past = useAvailability(route, { target, nodes: names });
   const { batches = [] } = useResource<BatchesRecord>("batches", ["batches"]).data ?? {};
   // The list of batches does not say on which members each has run.
-  const isFiltered = Boolean(route.query.target || route.query.nodes);
+  const isFiltered = Boolean(target || names);
   return (
     <>
       <Heading title="Overview">
@@ -89,7 +90,7 @@ export function Overview({ route }: { route: Route }): VNode {
                 <Caution key={line}>Setup: {line}.</Caution>
               ))}
               <div class="columns">
-                <Sections status={status} text={route.query.text} past={past} />
+                <Sections status={status} query={route.query} past={past} />
                 <div class="stack">
                   <Rollouts batches={batches} />
                   <Drained status={status} />
@@ -136,9 +137,9 @@ function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): 
  * remaining schedules. The deployments follow the last failure, and so precede schedules that only warn.
  */
 function Sections(
-  { status, text, past }: {
+  { status, query: { text, nodes: names }, past }: {
     status: StatusRecord;
-    text: string | undefined;
+    query: PageQuery;
     past: ShownAvailability;
   },
 ): VNode {
@@ -155,7 +156,7 @@ function Sections(
     />
   ));
   const members = foundMembers(text, status.nodes);
-  const named = text ? members.filter(({ node }) => finds(text, { node })) : [];
+  const named = text || names ? members.filter(({ node }) => finds(text, { node })) : [];
   const open = openAbsences(members, status.silences);
   const absent = <Absences key="/absences" members={members} open={open} />;
   const ordered = cards.toSpliced(urgent, 0, <Troubles key="/troubles" members={members} />)

@@ -12,6 +12,7 @@ import { counted, describeTarget, listText, timingText } from "../model/words.ts
 import { Action } from "../parts/actions.tsx";
 import { Bar, useAvailability } from "../parts/availability.tsx";
 import { Range } from "../parts/history.tsx";
+import { StagedBadge } from "../parts/deploys.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
 import { Card, Heading, Loaded } from "../parts/layout.tsx";
 import { Badge, Counts, Mark } from "../parts/marks.tsx";
@@ -78,9 +79,9 @@ function Row(
 
 /** A badge for a schedule that is paused, halted, blocked or being deployed. */
 export function ScheduleState(
-  { schedule: { state, staged_nodes } }: { schedule: ScheduleRecord },
+  { schedule: { name, state, staged_nodes } }: { schedule: ScheduleRecord },
 ): VNode | null {
-  if (state === "active") return staged_nodes ? <Badge tone="busy" label="deploying" /> : null;
+  if (state === "active") return staged_nodes ? <StagedBadge name={name} /> : null;
   return state === "paused"
     ? <Badge tone="paused" />
     : <Badge tone="warning" label={`repairs ${state}`} />;
