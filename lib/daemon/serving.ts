@@ -4,7 +4,8 @@
  */
 import type { Tokens } from "../operations/security/tokens/tokens.ts";
 import { Followers } from "./api/followed_lines.ts";
-import { RequestHandler } from "./api/request_handler.ts";
+import { ControlRecordingHandler } from "./api/batch_controls.ts";
+import type { RequestHandler } from "./api/request_handler.ts";
 import { ClientServer } from "./api/server.ts";
 import { Steering } from "./api/steering.ts";
 import type { Deployments } from "../operations/deployments/deployments.ts";
@@ -77,7 +78,7 @@ export class Serving {
       runs: () => fleet.own().runs,
       schedules: () => schedules.list(),
     });
-    this.requests = new RequestHandler({
+    this.requests = new ControlRecordingHandler({
       files: this.files,
       artifacts: served.artifacts,
       replacedFiles: serveReplacedFiles({
@@ -95,6 +96,7 @@ export class Serving {
         listWarnings: () => served.notifier.listWarnings(),
       },
       tokens,
+      onControl: (control) => fleet.recordControl(control),
       audit: (change) => trust.changeRequested(change),
       fleet: served.deployments.markRollbacks(judgedView(fleet, schedules, silences)),
       listExpired: (target) => core.expired.list(target),

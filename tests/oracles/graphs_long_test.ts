@@ -11,6 +11,16 @@ import { commandOf } from "../support/programs.ts";
 
 const [BLUE, GREEN] = ["#3b82f6", "#1f9d63"];
 
+/** Runs in the browser, and collects the texts that are drawn on a canvas. */
+function recordLabels() {
+  const { prototype, prototype: { fillText } } = CanvasRenderingContext2D;
+  globalThis.labels = new Set();
+  prototype.fillText = function (text, ...rest) {
+    labels.add(text);
+    fillText.call(this, text, ...rest);
+  };
+}
+
 if (!hasChromium()) print("skipped: the graphs: chromium is not installed");
 
 Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, async (t) => {
@@ -242,6 +252,11 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     await page.locator(".graph-marks summary").click();
     await see(page, /^shop failing on web-2 /);
     await see(page, /^Deploy of app on web-2 at /);
+    await see(page, /^gone failing on web-2 since /);
+    // Each member has got this schedule twice within a minute.
+    await see(page, /^Deploy of base on web-2 at /);
+    const { marks } = await (await get("check=shop")).json();
+    assertEquals(marks.filter((it) => it.kind === "deploy" && it.schedule === "base").length, 4);
     await until(async () => {
       const boxes = await page.locator(".u-over").evaluateAll((all) =>
         all.map((each) => `${each.offsetLeft} ${each.offsetWidth}`)
@@ -252,6 +267,35 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     await page.locator(".plot").first().hover();
     await until(async () => assertEquals(await page.locator(".cursor").count(), 3));
     await audit(page);
+  });
+
+  await t.step("a long range counts joined failures, and has no value in a gap", async () => {
+    const [nowMs, hourMs] = [Date.now(), 3_600_000];
+    const line = (...hours: number[]) => ({
+      times_ms: hours.map((ago) => nowMs - ago * hourMs),
+      values: hours.map((_, index) => 2 ** 30 + index * 2 ** 24),
+    });
+    const failure = { node: "web-1", kind: "failure", schedule: "base", check: "queue" };
+    const marks = line(184, 180, 176).times_ms
+      .map((from_ms) => ({ ...failure, from_ms, to_ms: from_ms + 60_000 }));
+    const record = await (await get("check=queue")).json();
+    const segments = [line(720, 719, 718, 368, 367), line(353, 352, 180, 1, 0)];
+    const lines = [{ node: "web-1", current: true, thresholds: [], segments }];
+    const json = { ...record, marks, graphs: [{ ...record.graphs[0], unit: "B", lines }] };
+    await page.route(/\/graphs\?/, (route) => route.fulfill({ json }));
+    await page.evaluate(recordLabels);
+    await page.goto(`${origin}#/check/base/queue?since=30d`);
+    const plot = page.locator(".u-over");
+    const point = (hoursAgo: number, expected: RegExp) =>
+      until(async () => {
+        const { width } = await plot.boundingBox();
+        await plot.hover({ position: { x: width * (1 - hoursAgo / 720), y: 2 } });
+        assertMatch((await page.locator(".readout").allTextContents()).join(), expected);
+      });
+    await point(180, /3 failures of queue on web-1 between /);
+    await point(360, /^No value/);
+    assertMatch(await page.evaluate("[...labels].join()"), /1\.0\d GiB/);
+    await page.unrouteAll({ behavior: "ignoreErrors" });
   });
 
   await t.step("a member that has left, as for a reboot, stays in the legend too", async () => {

@@ -1,5 +1,5 @@
 /** The buttons, summaries and filters of the web UI in Debian's Chromium, with real daemons. */
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertLess, assertMatch, assertStringIncludes } from "@std/assert";
 import { print } from "../../scripts/print.ts";
 import { hasChromium, startBrowser } from "../support/browser.ts";
 import { TestCluster } from "../support/cluster.ts";
@@ -51,7 +51,27 @@ Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() },
     await see(page, "The maintenance has ended.");
     const { silences } = JSON.parse(await gcheck("-output=json", "silence", "list"));
     assertEquals(silences.map(({ nodes }) => nodes), [["web-1"]]);
+  });
+
+  await t.step("the CSV says that a member is in maintenance", async () => {
+    await open("members?as=table");
+    await page.locator("tbody").getByText("in maintenance").waitFor();
+    const exported = page.waitForEvent("download");
+    await press(page, "Export CSV");
+    const csv = Deno.readTextFileSync(await (await exported).path());
+    assertStringIncludes(csv, 'web-1,"in maintenance, passing"');
+  });
+
+  await t.step("a check's view never shows the maintenance of another member", async () => {
+    const own = cluster.writeChecks("own.json", { top: { type: "file_exists", path: "/" } });
+    await gcheck("schedule", "add", "own", "-every=1h", "-nodes=web-2", `-file=${own}`);
+    await page.route(/\/status\?schedule=/, () => {});
+    await open("check/own/top");
+    await see(page, /(on|On) 1 member/);
+    assertEquals(await page.getByRole("button", { name: /^End/ }).count(), 0);
+    await page.unrouteAll({ behavior: "ignoreErrors" });
     await gcheck("maintenance", "end");
+    await open("members/web-2");
   });
 
   await t.step("a recurring maintenance is removed only by a button that says so", async () => {
@@ -66,9 +86,13 @@ Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() },
   });
 
   await t.step("a mistyped member is refused, also after the dialog was closed", async () => {
+    await press(page, "Maintenance");
+    await page.getByLabel("Duration").fill("soon");
+    await press(page, "Start maintenance", "dialog");
+    await page.getByRole("alert").getByText(/^Duration: /).waitFor();
+    await page.getByLabel("Duration").fill("1h");
     const closed = Promise.withResolvers<void>();
     await page.route(/\/silences$/, (route) => closed.promise.then(() => route.continue()));
-    await press(page, "Maintenance");
     await page.locator("dialog").getByLabel("Members").fill("wbe-2");
     await press(page, "Start maintenance", "dialog");
     await press(page, "Close", "dialog");
@@ -97,6 +121,36 @@ Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() },
       (await cluster.origin.gcheck(["-output=json", "results", id])).stdout,
     );
     assertEquals([rollout.stage, rollout.stages], [1, 2]);
+  });
+
+  await t.step("a pause and a cancellation have their own author and time", async () => {
+    await see(page, /^paused at [\d:]+ by token olga via web-1$/);
+    await see(page, /^cancelled at [\d:]+ via web-1$/);
+    const { events } = JSON.parse(await gcheck("-output=json", "history", "-timeline"));
+    const ofBatch = events.filter(({ batch }) => batch !== undefined);
+    assertEquals(ofBatch.map(({ change, author }) => [change, author.token]), [
+      ["roll-out", undefined],
+      ["paused", "olga"],
+      ["cancelled", undefined],
+    ]);
+    assertMatch(await gcheck("history"), /batch paused .*by token olga through web-1/);
+  });
+
+  await t.step("repairs that share a row keep their own times", async () => {
+    const path = cluster.path("pid-$GOSSIPCHECK_NODE");
+    for (const name of cluster.names) Deno.writeTextFileSync(cluster.path(`pid-${name}`), "");
+    const repaired = cluster.writeChecks("pid.json", {
+      pid: { type: "command", command: `test -e ${path}`, action: `touch ${path}` },
+    });
+    await gcheck("schedule", "add", "pid", "-every=1s", `-file=${repaired}`);
+    await open("changes");
+    for (const name of cluster.names) {
+      Deno.removeSync(cluster.path(`pid-${name}`));
+      await page.locator(".event", { hasText: "repaired" }).getByText(name).first().waitFor();
+    }
+    await page.getByText(/^2 changes between /).click();
+    await see(page, /^web-2 at /);
+    await gcheck("schedule", "remove", "pid");
   });
 
   await t.step("a clean deploy is no problem", async () => {
@@ -151,6 +205,28 @@ Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() },
     assertEquals(new Set(links).size, 2);
     assertStringIncludes(await page.locator("main").textContent(), " on the first, and ");
     await audit(page);
+  });
+
+  await t.step("on a phone, a cell's reason is in view, and Back keeps the position", async () => {
+    await page.setViewportSize({ width: 390, height: 420 });
+    await open("grid");
+    await page.getByRole("gridcell", { name: "base/shop on web-1" }).dispatchEvent("click");
+    const { y, height } = await page.locator(".grid-detail").getByText("status=503").boundingBox();
+    assertLess(y + height, 420);
+    await open("history");
+    await page.locator(".event").nth(10).waitFor();
+    await page.evaluate("scrollTo(0, 300)");
+    await open("members/web-1");
+    await page.waitForFunction(() => scrollY === 0);
+    await page.goBack();
+    await page.waitForFunction(() => scrollY === 300);
+  });
+
+  await t.step("the filter finds a member that is down", async () => {
+    await cluster.node(1).kill();
+    await open("members?text=down");
+    await page.locator(".tile", { hasText: "web-2" }).waitFor();
+    assertEquals(await page.locator(".tile").count(), 1);
   });
 
   assertEquals(errors, []);

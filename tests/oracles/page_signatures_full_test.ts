@@ -47,4 +47,13 @@ Deno.test({ name, ignore: !hasChromium() }, async () => {
     "gcheck silence add -schedule base -for 2h -comment 'it'\\''s work'",
   );
   assertEquals(await gcheck("silence", "list"), "no silences\n");
+
+  await gcheck("maintenance", "start", "-nodes=web-1", sign);
+  await open("members/web-1");
+  await press(page, "End maintenance");
+  await see(page, "gcheck maintenance end -nodes web-1 -sign KEYFILE");
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await press(page, "Copy command", "dialog");
+  await see(page, "The command is copied.");
+  assertStringIncludes(await page.evaluate("navigator.clipboard.readText()"), "maintenance end");
 });

@@ -93,7 +93,9 @@ function cutEvent(event: HistoryEvent): HistoryEvent {
   return { ...event, result };
 }
 
-function isSelected(event: HistoryEvent, { nodes, check, edits, timeline }: HistoryQuery): boolean {
+function isSelected(event: HistoryEvent, query: HistoryQuery): boolean {
+  const { nodes, check, edits, timeline, controls = false } = query;
+  if (event.type === "batch_control") return controls && !nodes && check === undefined;
   if (event.type === "edited") {
     // Filter edits only by schedule here. The node that gathers the events filters them by member.
     const pattern = event.kind === "schedule" ? event.name : event.schedule ?? "*";

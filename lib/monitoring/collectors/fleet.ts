@@ -20,6 +20,7 @@ import type { Lag } from "../../base/platform/lag.ts";
 import type { OpenRecords } from "../../base/platform/records.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
 import type {
+  BatchControl,
   CheckState,
   Drain,
   FleetStatus,
@@ -249,6 +250,12 @@ export class Fleet implements FleetView {
     if (!edit.author && node !== this.#name) return;
     const nodes = nameTargeted(targets, () => this.#listMembers());
     this.#log.append({ ...edit, atMs, node, nodes });
+  }
+
+  /** Records that a client of this node has paused, resumed or cancelled a batch. */
+  recordControl(control: BatchControl): void {
+    const atMs = Math.floor(this.#options.clock.wallMs());
+    this.#log.append({ ...control, type: "batch_control", atMs, node: this.#name });
   }
 
   /** To be called when a member has changed in any way. */

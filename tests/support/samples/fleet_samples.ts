@@ -53,6 +53,7 @@ export const MEMBER_SAMPLE: MemberStatus = {
 export const EVENT_SAMPLES: readonly HistoryEvent[] = [
   { type: "change", atMs: 8_000, node: "a", schedule: "base", result },
   { type: "member", atMs: 9_000, node: "b", change: "failed", seenBy: ["a"] },
+  { type: "batch_control", atMs: 9_500, node: "a", batchId: "B", change: "paused", token: "ci" },
 ];
 
 /** A query with all its fields. */

@@ -225,7 +225,7 @@ export async function history(
   { since, until, limit, nodes, check, timeline, fold }: Query,
 ): Promise<HistoryRecord> {
   const period = readPeriod(client, { since, until });
-  const query = { ...period, edits: timeline, timeline, nodes, check };
+  const query = { ...period, edits: timeline, controls: timeline, timeline, nodes, check };
   const [events, batches] = await Promise.all([client.history(query), client.batchesSince(query)]);
   const found = timelineOf(events, batches, { ...period, limit });
   // Reject unknown names only if nothing was found, because a forgotten member may still have events. Edits

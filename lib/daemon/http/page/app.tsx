@@ -16,6 +16,7 @@ import type { SessionRecord } from "../api/types.ts";
 import { Connection } from "./data/connection.ts";
 import { describeError } from "./data/request.ts";
 import { href, type PageQuery, parseRoute, type Route } from "./data/route.ts";
+import { ScrollPositions } from "./data/scroll.ts";
 import { SHELL, type Shell, useConnectionState, useShell } from "./data/shell.ts";
 import { FleetStatus } from "./data/status.tsx";
 import { useClusterTitle } from "./data/tab.ts";
@@ -67,16 +68,20 @@ export function App(
     notify: (text, kind) => setNotice({ text, kind }),
   }), [session]);
   const main = useRef<HTMLElement>(null);
+  const [positions] = useState(() => new ScrollPositions());
   const viewKey = href({ ...route, query: {} });
   useEffect(() => shell.connection.start(), [shell]);
   useEffect(() => {
-    const follow = () => setRoute(parseRoute(location.hash));
+    const follow = () => {
+      positions.leave();
+      setRoute(parseRoute(location.hash));
+    };
     addEventListener("hashchange", follow);
     return () => removeEventListener("hashchange", follow);
   }, []);
   useEffect(() => {
     showDialog(undefined);
-    scrollTo(0, 0);
+    positions.restore();
     main.current?.focus({ preventScroll: true });
   }, [viewKey]);
   useEffect(() => {
@@ -145,8 +150,7 @@ function Header({ route, onLogOut }: { route: Route; onLogOut: () => void }): VN
           title={`Served by ${session.node}, version ${session.version}, for the token ` +
             `${session.name} with ${session.role} permissions`}
         >
-          <span class="verb">{CONNECTION_LABELS[state]}</span> {session.node}
-          <span class="verb">{` as ${session.name}`}</span>
+          <span class="verb">{CONNECTION_LABELS[state]} {session.node}</span> as {session.name}
         </span>
         <button type="button" class="theme" aria-label="Change the theme" onClick={toggleTheme} />
         <button type="button" class="link" onClick={onLogOut}>Log out</button>

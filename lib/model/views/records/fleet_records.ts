@@ -153,15 +153,17 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly rolled_back?: boolean;
   /**
    * The kind of event. An event about a check is `change`, `flapping`, `held` (its repair is blocked) or
-   * `repair`. An event about a member is `member`. With `-timeline` there are three more: `edit` is a change
+   * `repair`. An event about a member is `member`. With `-timeline` there are four more: `edit` is a change
    * of a schedule or silence, and `edit_lost` is a change of a schedule that a concurrent change has
-   * overridden. `batch` has the verdict of a batch in `status`, and its command in `reason`.
+   * overridden. `batch` has the verdict of a batch in `status`, and its command in `reason`. `batch_control`
+   * is a pause, a resumption or a cancellation of a batch.
    */
   readonly event: string;
   readonly schedule?: string;
   /**
    * For a `member` event: `started`, `stopped`, `failed`, `left` or `returned`. For an `edit`: the kind of
-   * change, such as `added` or `removed`. For a `batch`: `roll-out`, `run` or `tags`.
+   * change, such as `added` or `removed`. For a `batch`: `roll-out`, `run` or `tags`. For a `batch_control`:
+   * `paused`, `resumed` or `cancelled`.
    */
   readonly change?: string;
   /** For a `member` event: the members that recorded it. */
@@ -173,7 +175,7 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly version?: Integer;
   /** For an `edit` of a silence: the silence that was added or removed. */
   readonly silence?: SilenceEditRecord;
-  /** For a `batch`: its id. */
+  /** For a `batch` or a `batch_control`: the id of the batch. */
   readonly batch?: string;
   /**
    * For a `batch`: a description of its target. If only a few of the selected members ran the batch, their
@@ -191,7 +193,7 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly causes?: readonly OutcomeRecord[];
   /** For a `batch` that an operator stopped before it failed on any member: `paused` or `cancelled`. */
   readonly interruption?: string;
-  /** Who made the `edit` or sent the `batch`. `node` is the member through which they did so. */
+  /** Who made the `edit` or the `batch_control`, or sent the `batch`. `node` is the member through which they did so. */
   readonly author?: AuthorRecord;
   readonly signer?: string;
 }
@@ -347,6 +349,10 @@ export function eventRecord(event: TimelineEvent): HistoryEventRecord {
   const head = { at: isoTime(event.atMs), node: event.node, event: event.type };
   if (event.type === "edit_lost") {
     return { ...head, schedule: event.schedule, reason: event.reason };
+  }
+  if (event.type === "batch_control") {
+    const { batchId: batch, change, token, atMs } = event;
+    return { ...head, batch, change, author: authorRecord({ token, atMs }) };
   }
   if (event.type === "edited") {
     const { kind: subject, name, change, version, signer } = event;

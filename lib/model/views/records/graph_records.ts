@@ -76,6 +76,8 @@ export interface GraphMarkRecord {
   readonly schedule?: string;
   /** Only for a failure. */
   readonly check?: string;
+  /** The number of separate failures between the two times, if the member has had to join them. */
+  readonly count?: Integer;
 }
 
 /** A range of good values. */

@@ -124,9 +124,14 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
     event = { text: editLabel(change, silence, atMs) };
     [name, cause] = ["", printableCell(text, { whole: options.verbose })];
   }
+  if (first.type === "batch_control") {
+    [action, members] = [describeAuthor({ author: first }, members), ""];
+  }
+  if (first.type === "batch" || first.type === "batch_control") {
+    name = name.slice(0, ID_START_LENGTH);
+  }
   if (first.type === "batch") {
     const { batch } = first;
-    name = name.slice(0, ID_START_LENGTH);
     members = printable(describeReach(batch, { isBrief: !isNamed && !hasNodes }));
     action = describeAuthor({ ...batch, author: { ...batch.sender, atMs: 0 } }, first.node);
     const explain = ({ action: _, ...result }: CheckResult) => explainResult(result)[0];
@@ -203,6 +208,15 @@ function cellsOf(event: TimelineEvent, { terminal, ...whole }: CellLayout): Cell
       { text: printable(editLabel(change, findSilenceEdit(event))) },
       { text: printableCell(editText(event), whole) },
       { text: printableCell(byText(event), whole) },
+    ];
+  }
+  if (event.type === "batch_control") {
+    const by = `${byText({ author: event })} through ${event.node}`.trim();
+    return [
+      { text: printableCell(event.batchId, whole) },
+      { text: `batch ${event.change}`, style: "yellow" },
+      { text: "" },
+      { text: printableCell(by, whole) },
     ];
   }
   if (event.type === "batch") {

@@ -25,15 +25,8 @@ import { MARK_KINDS, MARKS_MAX, type TimeMark } from "./marks.ts";
 import { listSegments, type Sample, type Segment } from "./samples.ts";
 import { DAY_MS } from "./time_series.ts";
 import { LONG_SAMPLES_MAX, type ValueArchive } from "./value_archive.ts";
-import {
-  encodeValueName,
-  type GraphedCheck,
-  LABEL_MAX_BYTES,
-  type StoredValue,
-  type ValueName,
-  VALUES_MAX,
-  type ValueStore,
-} from "./value_store.ts";
+import { encodeValueName, type GraphedCheck, type ValueName, VALUES_MAX } from "./value_index.ts";
+import { LABEL_MAX_BYTES, type StoredValue, type ValueStore } from "./value_store.ts";
 
 /** Maximum number of values whose samples one call reads. */
 export const GRAPHS_PER_PAGE = 12;
@@ -85,7 +78,7 @@ export interface MemberValue extends ValueName, ValueMeaning {
 }
 
 /** A `TimeMark` with ages in place of times. */
-export interface AgedMark extends Pick<TimeMark, "kind" | "schedule"> {
+export interface AgedMark extends Pick<TimeMark, "kind" | "schedule" | "count"> {
   readonly fromAgeMs: number;
   readonly toAgeMs: number;
 }
@@ -169,6 +162,7 @@ export const MARKS: Method<GraphedCheckSpan, MemberMarks> = {
         fromAgeMs: AGE,
         toAgeMs: AGE,
         schedule: optional(SCHEDULE_NAME),
+        count: trailing(count()),
       }),
       MARK_KINDS.length * MARKS_MAX,
     ),
@@ -249,8 +243,8 @@ export function serveValues(
       Math.max(0, Math.floor(nowMs - store.clock.correct(Math.max(startMs, timeMs))));
     return {
       isStored: archive.isStored,
-      marks: marks.map(({ kind, schedule, fromMs, toMs }) => (
-        { kind, schedule, fromAgeMs: findAge(fromMs), toAgeMs: findAge(toMs) }
+      marks: marks.map(({ fromMs, toMs, ...mark }) => (
+        { ...mark, fromAgeMs: findAge(fromMs), toAgeMs: findAge(toMs) }
       )),
     };
   });

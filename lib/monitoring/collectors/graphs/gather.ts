@@ -30,7 +30,7 @@ import {
   type MemberValue,
   VALUES,
 } from "./calls.ts";
-import { encodeValueName, type GraphedCheck, type ValueName } from "./value_store.ts";
+import { encodeValueName, type GraphedCheck, type ValueName } from "./value_index.ts";
 
 /** Maximum number of members in the graphs of a check. */
 const LINES_MAX = 10;
@@ -185,6 +185,7 @@ async function readMarks(
     kind: mark.kind,
     from_ms: atMs - mark.fromAgeMs,
     to_ms: atMs - mark.toAgeMs,
+    ...mark.count && { count: mark.count },
     ...mark.kind === "failure" ? { schedule, check } : { schedule: mark.schedule },
   }));
   return { node, isAnswered: true, isStored: result.response.isStored, marks };

@@ -5,7 +5,8 @@ import { gatherGraphs, gatherMemberGraphs } from "./gather.ts";
 import { MARKS_MAX } from "./marks.ts";
 import { DAY_MS } from "./time_series.ts";
 import { ValueArchive } from "./value_archive.ts";
-import { VALUES_MAX, ValueStore } from "./value_store.ts";
+import { VALUES_MAX } from "./value_index.ts";
+import { ValueStore } from "./value_store.ts";
 
 /** Members with real stores and codecs. A member without a store gives the failure that is its name. */
 function makeFleet() {
@@ -168,6 +169,7 @@ Deno.test("of more failures than fit, each is still inside a mark, and the lates
   const { marks } = await fleet.read();
   assertEquals(failures.filter((ms) => !marks.some((it) => it.from_ms <= ms && ms < it.to_ms)), []);
   assertEquals(marks.length, MARKS_MAX);
+  assertEquals(marks.reduce((sum, { count = 1 }) => sum + count, 0), failures.length);
   assertEquals(marks.slice(-20).map(({ from_ms }) => from_ms), failures.slice(-20));
 });
 

@@ -96,6 +96,7 @@ const MARKS = list(row<TimeMark>({
   fromMs: number,
   toMs: number,
   schedule: optional(SCHEDULE_NAME),
+  count: trailing(count()),
 }));
 
 /** One row of the log of changes. */

@@ -23,7 +23,8 @@ import { RETENTION_MS } from "./graph_clock.ts";
 import { downsample, type Sample } from "./samples.ts";
 import type { SavedValues } from "./saved_values.ts";
 import { DAY_MS } from "./time_series.ts";
-import { decodeValueName, type ValueSeries, type ValueStore } from "./value_store.ts";
+import { decodeValueName, type ValueSeries } from "./value_index.ts";
+import type { ValueStore } from "./value_store.ts";
 import {
   compact,
   readChanges,

@@ -15,7 +15,7 @@ import { RETENTION_MS } from "./graph_clock.ts";
 import { downsample, type Sample } from "./samples.ts";
 import { packSamples, SAVED_VALUES, type SavedValues, unpackSamples } from "./saved_values.ts";
 import { DAY_MS } from "./time_series.ts";
-import type { ValueSeries } from "./value_store.ts";
+import type { ValueSeries } from "./value_index.ts";
 
 /** The version of the tables and their encodings. */
 export const VALUES_LAYOUT = 1;

@@ -80,5 +80,7 @@ export function useCheckStatus(schedule: string, check: string): ApiResource<Sta
 
 /** The members that `target` and `nodes` of a query select, with their uptime and pending updates. */
 export function useHosts({ target, nodes }: PageQuery): ApiResource<HostsRecord> {
-  return useResource(withQuery("hosts", { target, nodes }), ["status", "members"], HOSTS_PAUSE_MS);
+  return useResource(withQuery("hosts", { target, nodes }), ["status", "members"], {
+    pauseMs: HOSTS_PAUSE_MS,
+  });
 }

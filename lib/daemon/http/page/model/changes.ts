@@ -12,7 +12,7 @@ import type { BatchRecord } from "../../../../model/views/records/json_types.ts"
 import type { ReplacedFileRecord } from "../../api/types.ts";
 import { batchState, type Labelled } from "./batches.ts";
 import { eventLabel } from "./events.ts";
-import { listOccurrence, type Occurrence } from "./occurrences.ts";
+import { listOccurrence, type MemberOccurrence } from "./occurrences.ts";
 import { describeRepair, groupsOf } from "./words.ts";
 
 /** Equal changes on several members within this time of the first are one row. */
@@ -28,7 +28,7 @@ export interface ChangeRow {
   /** The time of the change on the first member. */
   readonly at: string;
   /** The change on each member. */
-  readonly occurrences: Occurrence[];
+  readonly occurrences: MemberOccurrence[];
   readonly event?: HistoryEventRecord;
   readonly files: ReplacedFileRecord[];
 }
@@ -55,7 +55,7 @@ export type LatestChange =
     | {
       readonly repair: RepairRecord;
       readonly text: string;
-      readonly occurrences: readonly Occurrence[];
+      readonly occurrences: readonly MemberOccurrence[];
     }
   );
 

@@ -19,7 +19,7 @@ import { counted } from "./words.ts";
 
 /** Whether an operator caused an event: a change of a schedule or a silence, or a batch. */
 export function isChange({ event }: HistoryEventRecord): boolean {
-  return event === "edit" || event === "batch";
+  return event === "edit" || event === "batch" || event === "batch_control";
 }
 
 /** The silence that an edit has changed, with its times as numbers. */
@@ -44,6 +44,7 @@ export function eventLabel(
   if (event === "edit") {
     return { tone: "edit", label: editLabel(change!, readSilence(record), Date.parse(record.at)) };
   }
+  if (event === "batch_control") return { tone: "edit", label: `batch ${change}` };
   if (event === "batch") {
     // The event has the time and the author of the start.
     if (record.interruption) {

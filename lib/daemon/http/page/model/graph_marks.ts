@@ -6,7 +6,8 @@ import type {
   GraphMarkRecord,
   GraphRecord,
 } from "../../../../model/views/records/graph_records.ts";
-import { describeOccurrences, describeSpan } from "./occurrences.ts";
+import type { ProblemSpan } from "./events.ts";
+import { countOccurrences, describeOccurrences, describeSpan } from "./occurrences.ts";
 import { groupsOf, listText } from "./words.ts";
 
 /** The colours of the members. They suit both themes, and differ from those of the thresholds. */
@@ -23,9 +24,15 @@ const LINE_COLORS = [
   "#5fc9a0",
 ];
 
+/** A mark of the API, or the failure of a check that has no graph (`other`). */
+export interface ShownMark extends Omit<GraphMarkRecord, "kind"> {
+  readonly kind: GraphMarkRecord["kind"] | "other";
+}
+
 /** The name of each kind of mark. */
-export const MARK_LABELS: Readonly<Record<GraphMarkRecord["kind"], string>> = {
+export const MARK_LABELS: Readonly<Record<ShownMark["kind"], string>> = {
   failure: "failing",
+  other: "another check failing",
   deploy: "deploy",
   rollback: "rollback",
   reboot: "reboot",
@@ -56,19 +63,39 @@ export function assignColors(
   return colors;
 }
 
-/** The marks of one graph: the failures of its check, and the deploys and reboots. */
+/**
+ * The failures of a member's checks that have none of `graphs`. A failure that has begun before the time axis
+ * explains no change in a line, and is left out.
+ */
+export function markOtherFailures(
+  periods: readonly ProblemSpan[],
+  graphs: readonly GraphRecord[],
+  [startMs, endMs]: readonly [number, number],
+): ShownMark[] {
+  const graphed = new Set(graphs.map(({ schedule, check }) => `${schedule}/${check}`));
+  return periods.filter(({ subject, tone, fromMs }) =>
+    (tone === "fail" || tone === "error") && !graphed.has(subject) && subject !== "" &&
+    fromMs >= startMs && fromMs <= endMs
+  ).map(({ node, subject, fromMs, toMs }) => {
+    const [schedule, ...rest] = subject.split("/");
+    const span = { from_ms: fromMs, to_ms: Math.min(toMs, endMs) };
+    return { node, kind: "other", schedule, check: rest.join("/"), ...span };
+  });
+}
+
+/** The marks of one graph: all but the failures that other graphs show. */
 export function selectMarks(
-  marks: readonly GraphMarkRecord[],
+  marks: readonly ShownMark[],
   { schedule, check }: GraphRecord,
-): GraphMarkRecord[] {
+): ShownMark[] {
   return marks.filter((mark) =>
-    mark.kind !== "failure" || (mark.schedule === schedule && mark.check === check)
+    mark.kind !== (mark.schedule === schedule && mark.check === check ? "other" : "failure")
   );
 }
 
 /** The marks within `slackMs` of a time, one line for each kind and schedule. */
 export function describeMarksAt(
-  marks: readonly GraphMarkRecord[],
+  marks: readonly ShownMark[],
   { atMs, slackMs, nowMs }: Record<"atMs" | "slackMs" | "nowMs", number>,
 ): string[] {
   const near = marks.filter(({ from_ms, to_ms }) =>
@@ -79,20 +106,20 @@ export function describeMarksAt(
   );
 }
 
-/** Marks of one kind and one schedule or check: `2 deploys of app on web-1, web-2 between 14:02:11 and 14:03:00`. */
-export function describeMarks(
-  marks: readonly [GraphMarkRecord, ...GraphMarkRecord[]],
-  nowMs: number,
-): string {
+/** Marks of one kind and one schedule: `2 deploys of app on web-1, web-2 between 14:02:11 and 14:03:00`. */
+export function describeMarks(marks: readonly [ShownMark, ...ShownMark[]], nowMs: number): string {
   const [{ kind, schedule, check }] = marks;
-  const all = marks.map(({ node, from_ms, to_ms }) => ({ node, fromMs: from_ms, toMs: to_ms }));
-  const nodes = listText([...new Set(marks.map(({ node }) => node))]);
-  const detail = kind === "reboot"
-    ? `of ${nodes}`
-    : `of ${kind === "failure" ? check : schedule} on ${nodes}`;
-  if (marks.length > 1) return describeOccurrences(all, { noun: kind, detail, nowMs });
-  const subject = kind === "failure"
-    ? `${check} failing on ${nodes}`
-    : `${kind[0]!.toUpperCase()}${kind.slice(1)} ${detail}`;
+  const all = marks.map(({ node, from_ms, to_ms, count }) => (
+    { node, fromMs: from_ms, toMs: to_ms, count }
+  ));
+  const list = (key: "node" | "check") => listText([...new Set(marks.map((mark) => mark[key]!))]);
+  const noun = kind === "other" ? "failure" : kind;
+  const detail = noun === "reboot"
+    ? `of ${list("node")}`
+    : `of ${noun === "failure" ? list("check") : schedule} on ${list("node")}`;
+  if (countOccurrences(all) > 1) return describeOccurrences(all, { noun, detail, nowMs });
+  const subject = noun === "failure"
+    ? `${check} failing on ${list("node")}`
+    : `${noun[0]!.toUpperCase()}${noun.slice(1)} ${detail}`;
   return `${subject} ${describeSpan(all, nowMs)}`;
 }

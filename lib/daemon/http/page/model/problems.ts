@@ -12,7 +12,7 @@ import type {
 import { onlyWaits } from "../../../../model/views/fleet/headline.ts";
 import type { ActionRecord } from "../../../../model/views/records/json_types.ts";
 import type { SilenceRecord } from "../../../../model/views/silence_model.ts";
-import { listOccurrence, type Occurrence } from "./occurrences.ts";
+import { listOccurrence, type MemberOccurrence } from "./occurrences.ts";
 import { silenceOf } from "./silences.ts";
 import {
   compareTones,
@@ -82,7 +82,7 @@ export function failingChecks(
 }
 
 /** When each of some failures began, as far as that is known. */
-export function listStarts(failures: readonly MemberFailure[]): Occurrence[] {
+export function listStarts(failures: readonly MemberFailure[]): MemberOccurrence[] {
   return failures.flatMap(({ node, result }) => listOccurrence(node, result.since));
 }
 

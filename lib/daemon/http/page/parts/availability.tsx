@@ -32,7 +32,7 @@ export function useAvailability(
     useResource<AvailabilityRecord>(
       period && withQuery("availability", { period, ...query }),
       ["status"],
-      PAUSE_MS,
+      { pauseMs: PAUSE_MS },
     );
   const chosen = usePeriod(rangeOf(route).period);
   // The last hour may lie in two steps of the day.

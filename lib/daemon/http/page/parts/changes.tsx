@@ -62,7 +62,7 @@ export function Changes(
   const replaced = useResource<ReplacedFilesRecord>(
     isAdmin ? path : "",
     ["status", "batches"],
-    FILES_PAUSE_MS,
+    { pauseMs: FILES_PAUSE_MS },
   );
   const { files = [], too_old = [], unanswered = [], more } = replaced.data ?? {};
   const isSelected = ({ node }: { node: string }) => only?.has(node) ?? true;

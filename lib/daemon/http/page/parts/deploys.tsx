@@ -218,7 +218,8 @@ function Progress(
 
 function Ended({ name }: { name: string }): VNode {
   const path = withQuery("history", { check: name, timeline: "true", since: "1h" });
-  const { events = [] } = useResource<HistoryRecord>(path, ["schedules"], PAUSE_MS).data ?? {};
+  const { events = [] } =
+    useResource<HistoryRecord>(path, ["schedules"], { pauseMs: PAUSE_MS }).data ?? {};
   const end = findDeployEnd(name, events) ?? { tone: "unknown", label: "ended" };
   return (
     <Card title={<Title name={name} />} aside={<Badge {...end} />}>

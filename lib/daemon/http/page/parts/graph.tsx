@@ -179,7 +179,7 @@ export function Graph(
   );
 }
 
-/** Draws a graph into an element, and again whenever its data, its width or the theme changes. */
+/** Draws a graph into an element, and again whenever its data, its marks, its width or the theme changes. */
 function usePlot(element: { current: HTMLElement | null }, input: PlotInput): UPlot | undefined {
   const [plot, setPlot] = useState<UPlot>();
   const [width, setWidth] = useState(0);
@@ -196,7 +196,7 @@ function usePlot(element: { current: HTMLElement | null }, input: PlotInput): UP
     // uPlot computes its scales in a microtask.
     queueMicrotask(() => setPlot(drawn));
     return () => drawn.destroy();
-  }, [input.graph, ...input.times, input.labelLength, width, themeChanges]);
+  }, [input.graph, input.marks, ...input.times, input.labelLength, width, themeChanges]);
   return plot;
 }
 

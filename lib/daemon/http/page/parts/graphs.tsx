@@ -11,14 +11,18 @@ import {
   useState,
   type VNode,
 } from "../../../../base/npm/preact.ts";
-import type {
-  GraphMarkRecord,
-  GraphsRecord,
-} from "../../../../model/views/records/graph_records.ts";
+import type { GraphsRecord } from "../../../../model/views/records/graph_records.ts";
 import { type ApiResource, useResource } from "../data/resource.ts";
 import { href, type PageQuery, type Route, withQuery } from "../data/route.ts";
 import type { LastResult } from "../model/cells.ts";
-import { assignColors, describeMarks, MARK_LABELS } from "../model/graph_marks.ts";
+import type { ProblemSpan } from "../model/events.ts";
+import {
+  assignColors,
+  describeMarks,
+  MARK_LABELS,
+  markOtherFailures,
+  type ShownMark,
+} from "../model/graph_marks.ts";
 import { findStartMs, listGraphNotes, toDrawnGraph } from "../model/graphs.ts";
 import { TONES } from "../model/tones.ts";
 import { clockText, compareNaturally, numberText } from "../model/words.ts";
@@ -57,6 +61,8 @@ interface CardInput {
   readonly left?: readonly string[];
   /** Whether the status has a value. */
   readonly isMeasuring: boolean;
+  /** The problems in the history of a member. */
+  readonly problems?: readonly ProblemSpan[] | undefined;
 }
 
 /** The graphs of a check. Shows nothing if it measures nothing. */
@@ -74,12 +80,13 @@ export function MemberGraphs({ name, ...input }: CardInput & { name: string }): 
 
 function useGraphs({ path, query }: GraphsSource, offset: number): ApiResource<GraphsRecord> {
   const url = withQuery(path, { ...query, offset: offset === 0 ? undefined : `${offset}` });
-  return useResource<GraphsRecord>(url, ["schedules"], (record) => {
+  const findPollMs = (record: GraphsRecord) => {
     const { total, left_out, no_values, too_old, unanswered } = record;
     const members = left_out + no_values.length + too_old.length;
     const usualMs = total === 0 ? POLL_IF_EMPTY_MS : isLong(query) ? POLL_IF_LONG_MS : POLL_MS;
     return Math.max(unanswered.length > 0 ? POLL_MS : usualMs, members * POLL_MS_PER_MEMBER);
-  });
+  };
+  return useResource(url, ["schedules"], { findPollMs });
 }
 
 function isLong({ period }: PageQuery): boolean {
@@ -87,7 +94,7 @@ function isLong({ period }: PageQuery): boolean {
 }
 
 function GraphsCard(input: CardInput & GraphsSource & { ofMember: boolean }): VNode | null {
-  const { route, members, left = [], isMeasuring, ofMember } = input;
+  const { route, members, left = [], isMeasuring, ofMember, problems } = input;
   const { period } = rangeOf(route);
   const source = { path: input.path, query: { ...input.query, period } };
   const resource = useGraphs(source, 0);
@@ -113,7 +120,7 @@ function GraphsCard(input: CardInput & GraphsSource & { ofMember: boolean }): VN
             </Some>
             <Plots
               key={period}
-              {...{ source, record, colors, ofMember }}
+              {...{ source, record, colors, ofMember, problems }}
               absent={listed}
               since={route.query.since}
             />
@@ -158,7 +165,7 @@ function Absent(
   );
 }
 
-interface PlotsInput {
+interface PlotsInput extends Pick<CardInput, "problems"> {
   readonly source: GraphsSource;
   readonly colors: ReadonlyMap<string, string>;
   readonly absent: readonly string[];
@@ -205,7 +212,7 @@ interface PageInput extends PlotsInput {
 
 /** The graphs of one response with their marks, and a button that loads the next ones. */
 function GraphPage({ record, ...input }: PageInput & { record: GraphsRecord }): VNode {
-  const { offset, axes, colors, absent, ofMember } = input;
+  const { offset, axes, colors, absent, ofMember, problems = [] } = input;
   const next = offset + record.graphs.length;
   const [isContinued, setContinued] = useState(ofMember && next < MEMBER_GRAPHS);
   const rest = record.graphs.length === 0 ? 0 : record.total - next;
@@ -213,7 +220,10 @@ function GraphPage({ record, ...input }: PageInput & { record: GraphsRecord }): 
     () => record.graphs.map(toDrawnGraph).filter(({ lines }) => lines.length > 0),
     [record],
   );
-  const { marks } = record;
+  const marks = useMemo(
+    () => [...record.marks, ...markOtherFailures(problems, record.graphs, axes.times)],
+    [record, JSON.stringify(problems), ...axes.times],
+  );
   return (
     <>
       {(offset === 0 || ofMember) && <MarkList {...{ marks, axes }} onlyFailures={offset > 0} />}
@@ -249,7 +259,7 @@ function NextPage(input: PageInput): VNode {
 function MarkList(
   { marks, onlyFailures, axes: { times: [fromMs, toMs] } }: {
     onlyFailures: boolean;
-    marks: readonly GraphMarkRecord[];
+    marks: readonly ShownMark[];
     axes: SharedAxes;
   },
 ): VNode | null {

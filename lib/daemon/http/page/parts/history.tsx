@@ -30,7 +30,7 @@ import {
   type ProblemSpan,
   readSilence,
 } from "../model/events.ts";
-import { findSpan, type Occurrence } from "../model/occurrences.ts";
+import { findSpan, type MemberOccurrence } from "../model/occurrences.ts";
 import { compareTones, TONES } from "../model/tones.ts";
 import {
   clockText,
@@ -57,7 +57,7 @@ const RANGES = [
   { since: "30d", label: "30 days", durationMs: 30 * 24 * HOUR_MS, period: "month" },
 ] as const;
 /** Reading the history queries every selected member, so it is done at most this often. */
-const HISTORY_PAUSE_MS = 5_000;
+export const HISTORY_PAUSE_MS = 5_000;
 /** The link "What changed before?" also includes events up to this long after the failure began. */
 const AFTER_MS = 60_000;
 /** The shortest time that a timeline shows. */
@@ -99,7 +99,7 @@ export function useHistory(route: Route, query: PageQuery): ApiResource<HistoryR
     fold: "true",
     ...query,
   });
-  return useResource(path, ["status", "batches"], HISTORY_PAUSE_MS);
+  return useResource(path, ["status", "batches"], { pauseMs: HISTORY_PAUSE_MS });
 }
 
 /** Chooses how far a history, the bars and the graphs reach back. */
@@ -198,7 +198,9 @@ export function Event(
             <CheckName schedule={event.schedule} check={event.check} />
           )}
           {event.batch && (
-            <a href={href({ view: "batches", name: event.batch })}>{event.file ?? event.reason}</a>
+            <a href={href({ view: "batches", name: event.batch })}>
+              {event.file ?? event.reason ?? event.batch}
+            </a>
           )}
           {isChange(event)
             ? <span class="muted">{originText(event)}</span>
@@ -259,7 +261,7 @@ function Folded({ rows, ofOne }: { rows: readonly EventRow[]; ofOne?: boolean })
  * The link to the history of all members up to the start of some failures. Nothing if one link cannot show the
  * starts of all.
  */
-export function ChangesBefore({ starts }: { starts: readonly Occurrence[] }): VNode | null {
+export function ChangesBefore({ starts }: { starts: readonly MemberOccurrence[] }): VNode | null {
   const [firstMs, lastMs] = findSpan(starts);
   if (starts.length === 0 || lastMs - firstMs > AFTER_MS) return null;
   const until = new Date(firstMs + AFTER_MS).toISOString();
@@ -267,7 +269,7 @@ export function ChangesBefore({ starts }: { starts: readonly Occurrence[] }): VN
 }
 
 /** The starts of some failures, if they differ, each with the link to its history. */
-export function FailureStarts({ starts }: { starts: readonly Occurrence[] }): VNode {
+export function FailureStarts({ starts }: { starts: readonly MemberOccurrence[] }): VNode {
   return (
     <Occurrences of={starts} noun="failure" detail="began">
       {(each) => <ChangesBefore starts={[each]} />}
@@ -289,7 +291,7 @@ function describeSilence(
 }
 
 /** Where a batch ran, who made a change, and through which member. */
-function originText({ event, author, signer, node, ran_on }: HistoryEventRecord): string {
+export function originText({ event, author, signer, node, ran_on }: HistoryEventRecord): string {
   const who = authorText({ author: author && { ...author, atMs: 0 }, signer });
   return `${ran_on ? `on ${ran_on}, ` : ""}${event === "batch" ? "sent " : ""}${
     who && `by ${who} `

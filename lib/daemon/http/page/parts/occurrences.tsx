@@ -4,18 +4,18 @@
  */
 import { type ComponentChildren, h, type VNode } from "../../../../base/npm/preact.ts";
 import { useShell } from "../data/shell.ts";
-import { describeOccurrences, isSpread, type Occurrence } from "../model/occurrences.ts";
+import { describeOccurrences, isSpread, type MemberOccurrence } from "../model/occurrences.ts";
 import { Some } from "./layout.tsx";
 import { Clock } from "./time.tsx";
 
 /** Their number and their span, which opens to the time of each. Nothing if they have the same time. */
 export function Occurrences(
   { of, noun, detail, children }: {
-    of: readonly Occurrence[];
+    of: readonly MemberOccurrence[];
     noun: string;
     detail?: string;
     /** What follows the time of one. */
-    children?: (each: Occurrence) => ComponentChildren;
+    children?: (each: MemberOccurrence) => ComponentChildren;
   },
 ): VNode | null {
   const nowMs = useShell().connection.now();

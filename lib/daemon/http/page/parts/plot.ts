@@ -5,7 +5,6 @@
 import { UPlot } from "../../../../base/npm/uplot.ts";
 import type {
   GraphLineRecord,
-  GraphMarkRecord,
   GraphRecord,
 } from "../../../../model/views/records/graph_records.ts";
 import {
@@ -15,7 +14,7 @@ import {
   listThresholds,
   type ValueAxis,
 } from "../model/graphs.ts";
-import { MARK_LABELS } from "../model/graph_marks.ts";
+import { MARK_LABELS, type ShownMark } from "../model/graph_marks.ts";
 import { escaped } from "../model/words.ts";
 
 const THRESHOLD_COLORS = { warning: "#f0a51a", critical: "#e03e45" };
@@ -44,7 +43,7 @@ const TIME_STEPS = [1, 2, 5, 10, 30, 60, 120, 360, 720].map((minutes) => 60 * mi
 export interface PlotInput {
   readonly graph: GraphRecord;
   readonly axis: ValueAxis;
-  readonly marks: readonly GraphMarkRecord[];
+  readonly marks: readonly ShownMark[];
   /** By member. */
   readonly colors: ReadonlyMap<string, string>;
   /** In Unix milliseconds. */
@@ -145,22 +144,26 @@ function findX(plot: UPlot, timeMs: number): number {
   return Math.min(left + width, Math.max(left, plot.valToPos(timeMs, "x", true)));
 }
 
-/** A red band for each failure. They are one path, so the bands of many members are no darker than one. */
-function drawFailures(plot: UPlot, marks: readonly GraphMarkRecord[]): void {
+/**
+ * A red band for each failure, of which another check's has only the edge. They are one path, so the bands of many
+ * members are no darker than one.
+ */
+function drawFailures(plot: UPlot, marks: readonly ShownMark[]): void {
   const { ctx, bbox: { top, height } } = plot;
   const leastPx = FAILURE_MIN_PX * devicePixelRatio;
   const paths = { band: new Path2D(), narrow: new Path2D(), edge: new Path2D() };
   for (const { kind, from_ms, to_ms } of marks) {
-    if (kind !== "failure") continue;
+    if (kind !== "failure" && kind !== "other") continue;
     const left = findX(plot, from_ms);
     const width = Math.max(leastPx, findX(plot, to_ms) - left);
+    paths.edge.rect(left, top + height, width, leastPx);
+    if (kind === "other") continue;
     paths[width < FAILURE_NARROW_PX * devicePixelRatio ? "narrow" : "band"].rect(
       left,
       top,
       width,
       height,
     );
-    paths.edge.rect(left, top + height, width, leastPx);
   }
   ctx.save();
   for (const part of ["band", "narrow", "edge"] as const) {
@@ -171,7 +174,7 @@ function drawFailures(plot: UPlot, marks: readonly GraphMarkRecord[]): void {
 }
 
 /** A vertical line for each reboot, rollback and deploy. They get labels in this order, while there is room. */
-function drawEvents(plot: UPlot, marks: readonly GraphMarkRecord[], color: string): void {
+function drawEvents(plot: UPlot, marks: readonly ShownMark[], color: string): void {
   const { ctx, bbox: { top, height } } = plot;
   const labelled: AxisRange[] = [];
   ctx.save();

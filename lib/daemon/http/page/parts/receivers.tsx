@@ -15,7 +15,7 @@ const PAUSE_MS = 5_000;
 
 /** The card of all receivers of the cluster; nothing while they are not known. */
 export function Receivers(): VNode | null {
-  const { data } = useResource<ReceiversRecord>("receivers", ["status"], PAUSE_MS);
+  const { data } = useResource<ReceiversRecord>("receivers", ["status"], { pauseMs: PAUSE_MS });
   const members = useStatus({}).data?.nodes ?? [];
   if (data === undefined) return null;
   const receivers = listReceivers(data.receivers, members);

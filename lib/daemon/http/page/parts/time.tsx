@@ -4,7 +4,7 @@
  */
 import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { useNow, useShell } from "../data/shell.ts";
-import { findSpan, isSpread, type Occurrence } from "../model/occurrences.ts";
+import { findSpan, isSpread, type MemberOccurrence } from "../model/occurrences.ts";
 import { clockText, spanText, zoneText } from "../model/words.ts";
 
 /** A time in ISO 8601 or in Unix milliseconds. */
@@ -35,7 +35,7 @@ export function Remaining({ at }: TimeProps): VNode {
 }
 
 /** How long a state has lasted on some members: `for 5 min, since 14:02:11`; nothing without a time. */
-export function Since({ starts }: { starts: readonly Occurrence[] }): VNode | null {
+export function Since({ starts }: { starts: readonly MemberOccurrence[] }): VNode | null {
   if (starts.length === 0) return null;
   const [firstMs, lastMs] = findSpan(starts);
   return isSpread(starts)

@@ -4,6 +4,10 @@
  */
 import { issueTimeOf } from "../../../../model/id.ts";
 import type {
+  HistoryEventRecord,
+  HistoryRecord,
+} from "../../../../model/views/records/fleet_records.ts";
+import type {
   BatchesRecord,
   ReportRecord,
   RolloutRecord,
@@ -11,7 +15,7 @@ import type {
 import { DOWN } from "../../../../model/views/view/labels.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../../base/npm/preact.ts";
 import { useResource } from "../data/resource.ts";
-import { href } from "../data/route.ts";
+import { href, withQuery } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import {
   type BatchPhase,
@@ -37,6 +41,7 @@ import {
   numberText,
 } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
+import { HISTORY_PAUSE_MS, originText } from "../parts/history.tsx";
 import { Card, Caution, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
 import { Badge, Counts, Mark, Shares } from "../parts/marks.tsx";
 import { Difference, Reason } from "../parts/results.tsx";
@@ -55,6 +60,9 @@ const LABELS = {
   down: DOWN,
   error: "error or refused",
 };
+
+/** The clock of another member may be behind that of the origin. */
+const CLOCK_SLACK_MS = 60_000;
 
 /** The view `#/batches/ID`. */
 export function BatchView({ id }: { id: string }): VNode {
@@ -238,9 +246,24 @@ function Stages({ rollout, state }: { rollout: RolloutRecord; state: BatchPhase 
   );
 }
 
+/** The pauses, resumptions and cancellations of a batch that is paused or cancelled. */
+function useControls({ batch, cancelled, rollout }: ReportRecord): HistoryEventRecord[] {
+  const since = new Date(issueTimeOf(batch!) - CLOCK_SLACK_MS).toISOString();
+  const path = cancelled || rollout?.paused
+    ? withQuery("history", { since, timeline: "true" })
+    : "";
+  // The event may be recorded after the change of the batch was announced.
+  const { data } = useResource<HistoryRecord>(path, ["batches"], {
+    findPollMs: () => HISTORY_PAUSE_MS,
+  });
+  return data?.events.filter((each) => each.event === "batch_control" && each.batch === batch) ??
+    [];
+}
+
 function Details({ report }: { report: ReportRecord }): VNode {
   const { target, origin, expires_at, rollout, batch } = report;
   const sentMs = issueTimeOf(batch!);
+  const controls = useControls(report);
   return (
     <Card title="Details">
       <Fields
@@ -255,6 +278,15 @@ function Details({ report }: { report: ReportRecord }): VNode {
                 (<Elapsed at={sentMs} /> ago)
               </span>
             </>
+          ),
+          Operators: controls.length > 0 && (
+            <div class="lines">
+              {controls.map((event) => (
+                <p key={event.at}>
+                  {event.change} at <Clock at={event.at} /> {originText(event)}
+                </p>
+              ))}
+            </div>
           ),
           Duration: describeDuration(report.nodes),
           Expires: expires_at

@@ -87,13 +87,15 @@ export function Rollouts({ batches }: { batches: readonly BatchRecord[] }): VNod
 /** What the members of a roll-out do now. */
 function Phases({ id }: { id: string }): VNode {
   const { nodes = [] } =
-    useResource<ReportRecord>(`batches/${id}`, ["batches"], PHASES_PAUSE_MS).data ?? {};
+    useResource<ReportRecord>(`batches/${id}`, ["batches"], { pauseMs: PHASES_PAUSE_MS }).data ??
+      {};
   return <>{listPhases(nodes).map((line) => <p key={line}>{line}</p>)}</>;
 }
 
-/** Who sent a batch: its signing key, which is verified, or else the local user. */
+/** Who sent a batch: its signing key or its token, which are verified, or else the local user. */
 export function describeSender({ signer, sender }: Partial<StateRecord>): string | undefined {
-  return signer === undefined ? sender?.user : `key ${signer}`;
+  if (signer !== undefined) return `key ${signer}`;
+  return sender?.token === undefined ? sender?.user : `token ${sender.token}`;
 }
 
 function Row({ batch }: { batch: BatchRecord }): VNode {

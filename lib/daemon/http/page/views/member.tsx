@@ -5,6 +5,7 @@
 import { findDrainingBatch } from "../../../../model/views/display_patterns.ts";
 import type {
   CheckStateRecord,
+  HistoryRecord,
   MemberStatusRecord,
   RunRecord,
 } from "../../../../model/views/records/fleet_records.ts";
@@ -15,7 +16,7 @@ import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { labelMemberState } from "../../../../model/views/view/labels.ts";
 import type { MemberDetailRecord } from "../../api/types.ts";
 import { describeError } from "../data/request.ts";
-import { useResource } from "../data/resource.ts";
+import { type ApiResource, useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useHosts, useStatus } from "../data/status.tsx";
 import { lacksRun } from "../model/cells.ts";
@@ -60,6 +61,7 @@ const LISTED_MAX = 30;
 export function MemberView({ name, route }: { name: string; route: Route }): VNode {
   const path = `members/${encodeURIComponent(name)}`;
   const resource = useResource<MemberDetailRecord>(path, ["status", "members"]);
+  const history = useHistory(route, { nodes: name });
   const fleet = useStatus({}).data;
   const silences = fleet?.silences?.filter((each) => coversMember(each, name)) ?? [];
   const own = resource.data?.status?.schedules ?? [];
@@ -108,6 +110,7 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
                     route={route}
                     name={name}
                     members={new Map()}
+                    problems={history.data && periodsOf(history.data.events, [status])}
                     isMeasuring={status.results.some(({ performance }) => performance?.length)}
                   />
                 )}
@@ -116,7 +119,7 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
                     <Changes route={route} query={{ nodes: name }} first={5} ofOne />
                   </Card>
                 )}
-                {status && <History member={status} route={route} />}
+                {status && <History member={status} route={route} resource={history} />}
               </div>
               <div class="stack">
                 <Facts member={member} />
@@ -288,8 +291,13 @@ function quoted(text: string): string {
   return text.includes('"') ? `'${text}'` : `"${text}"`;
 }
 
-function History({ member, route }: { member: MemberStatusRecord; route: Route }): VNode {
-  const resource = useHistory(route, { nodes: member.node });
+function History(
+  { member, route, resource }: {
+    member: MemberStatusRecord;
+    route: Route;
+    resource: ApiResource<HistoryRecord>;
+  },
+): VNode {
   return (
     <Card title="Timeline">
       <Loaded resource={resource}>
