@@ -17,12 +17,14 @@ import { timeMs } from "./timing.ts";
 
 const SIZES = [5, 200];
 const WATCH_S = 6;
+/** A transient unit would not be watched. */
+const UNIT = "[Service]\nExecStart=/bin/sleep infinity\n";
 
 /** Shell commands that start the workload with the number `$i`, and that end all of them. */
 const KINDS = {
   services: {
-    start: "systemd-run --quiet --collect --unit idle-$i sleep infinity",
-    end: "systemctl stop 'idle-*'",
+    start: "systemctl start idle@$i",
+    end: "systemctl stop 'idle@*'",
   },
   containers: { start: "docker run -d --network none idle:1 sleep 9999", end: ":" },
 };
@@ -33,7 +35,7 @@ export const WATCH: Section = {
   missing: () => Promise.resolve(MISSING_FOR_DOCKER),
   async measure(tell) {
     await using host = await bootDockerHost();
-    await host.sh(makeImage("idle:1"));
+    await host.sh(makeImage("idle:1") + writeFile("/etc/systemd/system/idle@.service", UNIT));
     await startMembers([host]);
     // The first deploy also starts the helpers of the daemon.
     await deploy(host);
