@@ -19,6 +19,8 @@ export class SigningAgent {
   readonly #printError: (text: string) => void;
   #chosen: Promise<AgentConnection> | undefined;
   #hasSigned = false;
+  /** The last request. They share one connection, so each waits for the one before. */
+  #last: Promise<unknown> = Promise.resolve();
 
   constructor(agents: readonly AgentConnection[], printError: (text: string) => void) {
     this.#agents = agents;
@@ -29,7 +31,13 @@ export class SigningAgent {
    * Rejects with `UsageError`, which promises that nothing was done. So an agent that locks after its first
    * signature ends the command with `Interrupted`, as Control-C does.
    */
-  async sign(publicKey: Uint8Array, data: Uint8Array): Promise<Uint8Array> {
+  sign(publicKey: Uint8Array, data: Uint8Array): Promise<Uint8Array> {
+    const signature = this.#last.then(() => this.#ask(publicKey, data));
+    this.#last = signature.catch(() => {});
+    return signature;
+  }
+
+  async #ask(publicKey: Uint8Array, data: Uint8Array): Promise<Uint8Array> {
     this.#chosen ??= this.#choose(publicKey);
     try {
       const signature = await signWithAgent(await this.#chosen, publicKey, data);
