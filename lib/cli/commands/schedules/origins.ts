@@ -82,29 +82,43 @@ export async function recordOrigins(
   },
 ): Promise<void> {
   if (origin === undefined) return;
-  for (const { name: key, current: { entry } } of plans.filter(({ next }) => next.present)) {
-    const sent = wanted.find(({ draft }) => draft.name === key);
-    const { names = [], used } = sent?.variables ?? {};
-    const variables = names.filter((name) => used?.has(name)).sort();
-    const overridden = variables.filter((name) => sent?.overridden?.includes(name));
-    const last = findRecordedOrigin(cluster, key);
-    const value = encodeMessage(ORIGIN, {
-      ...origin.isRole && last?.fleet !== undefined
-        ? last
-        : { ...origin, variables, removals: entry?.removals ?? 0 },
-      overridden: overridden.length > 0 ? overridden : undefined,
-    });
-    if (last !== undefined && equals(value, encodeMessage(ORIGIN, last))) continue;
-    try {
-      const current = await apiOf(context).entry(ORIGINS, key);
-      if (current.entry?.value && equals(value, current.entry.value)) continue;
-      await writerOf(context, signer).write(current, { collection: ORIGINS, key, value });
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-      return warn(
-        context,
-        `cannot record the file that schedule ${key} came from: ${error.message}`,
-      );
-    }
+  const changes = plans.filter(({ next }) => next.present).flatMap(
+    ({ name: key, current: { entry } }) => {
+      const sent = wanted.find(({ draft }) => draft.name === key);
+      const { names = [], used } = sent?.variables ?? {};
+      const variables = names.filter((name) => used?.has(name)).sort();
+      const overridden = variables.filter((name) => sent?.overridden?.includes(name));
+      const last = findRecordedOrigin(cluster, key);
+      const value = encodeMessage(ORIGIN, {
+        ...origin.isRole && last?.fleet !== undefined
+          ? last
+          : { ...origin, variables, removals: entry?.removals ?? 0 },
+        overridden: overridden.length > 0 ? overridden : undefined,
+      });
+      return last !== undefined && equals(value, encodeMessage(ORIGIN, last)) ? [] : { key, value };
+    },
+  );
+  // The first one goes alone, so that a key that is refused is tried only once.
+  for (const some of [changes.slice(0, 1), changes.slice(1)]) {
+    const problems = await Promise.all(some.map((change) => writeOrigin(context, change, signer)));
+    const problem = problems.find((each) => each !== undefined);
+    if (problem !== undefined) return warn(context, problem);
+  }
+}
+
+/** Resolves with the problem, if the origin is refused. */
+async function writeOrigin(
+  context: CommandContext,
+  { key, value }: { readonly key: string; readonly value: Uint8Array },
+  signer: Signer | undefined,
+): Promise<string | undefined> {
+  try {
+    const current = await apiOf(context).entry(ORIGINS, key);
+    if (current.entry?.value && equals(value, current.entry.value)) return undefined;
+    await writerOf(context, signer).write(current, { collection: ORIGINS, key, value });
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return `cannot record the file that schedule ${key} came from: ${error.message}`;
   }
 }
