@@ -29,7 +29,11 @@ export const KEYS: Section = {
 async function timeCommands(size: number): Promise<Record<string, number>> {
   await using cluster = new SignedCluster();
   const { alice, bob } = cluster;
-  for (const index of [0, 1, 2]) await cluster.add(nodeName(index), { flags: cluster.trusting });
+  for (const name of [0, 1, 2].map(nodeName)) {
+    // Each daemon replaces its own file.
+    Deno.copyFileSync(cluster.trustedKeys, cluster.path(name));
+    await cluster.add(name, { flags: [`-trusted-keys=${cluster.path(name)}`] });
+  }
   await cluster.together();
   const server = `-server=${cluster.origin.clientAddress}`;
   const gcheck = ({ keyFile }: typeof alice, ...args: string[]) => {
