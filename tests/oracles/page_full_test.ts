@@ -159,7 +159,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
   await step("a schedule is paused, run and resumed", async () => {
     await open("schedules/base", "Next run");
     await press(page, "Pause");
-    await see(page, "/healthz/base returns 503");
+    await see(page, "/healthz/base keeps its last answer");
     await press(page, "Pause", "dialog");
     await see(page, "none, it is paused");
     assertStringIncludes(await gcheck("schedule", "list"), "paused");
