@@ -133,6 +133,18 @@ export const PROJECT_TRIALS: Record<string, (project: TestProject) => Promise<vo
     }
   },
 
+  async "a failed migration leaves its dependents alone, even if the database is replaced"(
+    project,
+  ) {
+    await project.release(shop("shop:1"));
+    const web = await project.starts("web");
+    const bad = shop("shop:2", { migration: "exit 4" });
+    bad.services.db.image = "shop:2";
+    const result = await project.release(bad);
+    assertMatch(result.file, /was undone/);
+    assertEquals([result.shop, await project.starts("web")], ["pass: ", web]);
+  },
+
   async "a migration that fails for an edited file is not repeated, and replaces nothing"(project) {
     const file = (image, migration) => shop(image, { migration, more: { worker: { image } } });
     await project.write(file("shop:1", ""));

@@ -198,7 +198,8 @@ function planUp(
       const runs = !isAborted && oneShots.includes(service);
       const isOwnPhase = runs || switched.includes(service);
       // Some releases of Compose replace a container whose dependency they replace in the same call.
-      if (done.has(service) || !(isOwnPhase || startsFirst(service))) continue;
+      const hasOwnNeeds = isOwnPhase || oneShots.includes(service) || startsFirst(service);
+      if (done.has(service) || !hasOwnNeeds) continue;
       converge(pick(listNeeded(config, [name])).filter((each) => each !== service));
       if (!isOwnPhase) continue;
       done.add(service);
