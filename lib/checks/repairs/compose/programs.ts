@@ -21,9 +21,21 @@ const LIST = `project=$1
 shift
 list() { docker ps -q --filter "label=${LABEL}.project=$project" --filter label=${LABEL}.oneoff=False "$@"; }`;
 
+/** The reasons that Docker gives for a failed pull, without the name of the image, which may have a variable. */
+const PULL_REASONS = [
+  ...["manifest unknown", "no matching manifest", "not found", "invalid reference format"],
+  ...["no basic auth credentials", "authentication required", "unauthorized", "forbidden"],
+  ...["pull access denied", "access to the resource is denied", "denied", "toomanyrequests"],
+  ...["no such host", "server misbehaving", "connection refused", "connection reset by peer"],
+  ...["network is unreachable", "no route to host", "i/o timeout", "timeout exceeded"],
+  ...["TLS handshake timeout", "certificate signed by unknown authority", "certificate has expired"],
+  ...["HTTP response to HTTPS client", "unexpected HTTP status: [0-9]{3}"],
+  ...["error getting credentials", "no space left on device"],
+].join("|");
+
 /**
  * Runs `docker`. On failure it prints what the failed containers have written since, and the error. Both may quote
- * secrets, so they are marked as a service's log.
+ * secrets, so they are marked as a service's log. What a script prints before that mark is public.
  */
 const CHANGE = {
   name: "change-project",
@@ -32,6 +44,7 @@ ${LIST}
 since=$(date +%s)
 said=$(docker "$@" 2>&1 </dev/null) && exit
 status=$?
+case " $* " in *" pull -- "*) printf '%s\\n' "$said" | grep -oiE '${PULL_REASONS}' | tail -n 1 ;; esac
 echo '${SERVICE_LOG_HEAD.trim()}'
 printf '%s\\n' "$said" | tail -n 5
 for id in $(list -a); do
@@ -97,9 +110,9 @@ for id in $(others "$old"); do
     *:running,*,unhealthy) fault='is unhealthy' ;;
     *) fault='has ended' ;;
     esac
+    echo "the new container $fault; the old one has not stopped"
     echo '${SERVICE_LOG_HEAD.trim()}'
     docker logs --tail 15 "$id" 2>&1
-    echo "the new container of $service $fault; the old one has not stopped"
     printf '%s\\n' "$new" | xargs -r docker stop | xargs -r docker rm --force >/dev/null
     exit 1
   done

@@ -9,6 +9,7 @@ import { formatConfigCommand } from "../../probes/compose/spec.ts";
 import { type RepairCall, runCall } from "../../repairs/calls.ts";
 import { endText } from "../../../model/check.ts";
 import { hasSucceeded, resultOfAction } from "../actions/ended_action.ts";
+import { SERVICE_LOG_HEAD } from "../../../model/excerpts.ts";
 import { ServiceOutput } from "../service_output.ts";
 import { makeProbe, type Task } from "../task.ts";
 import { findServiceTraits } from "../../repairs/restarts.ts";
@@ -44,6 +45,8 @@ export interface ChangeCommand {
   readonly line: string;
   /** Set if the output of a failure is a `ServiceOutput`: its source. */
   readonly source?: string | undefined;
+  /** Whether a first line of that output, if the log of a service follows it, is the public reason. */
+  readonly statesReason?: boolean | undefined;
   /** The id of the change. */
   readonly id: string;
   readonly timeoutMs: number;
@@ -80,8 +83,11 @@ export async function runCommand(task: Task, command: ChangeCommand): Promise<st
     const quoted = new ServiceOutput("validate", refusal.output);
     throw StepError.with(`${name} ${how} (${refusal.reason})`, { quoted, isRefusal: true });
   }
-  const written = source ? { quoted: new ServiceOutput(source, output) } : { output };
-  throw StepError.with(`${name} ${how}`, written);
+  const [first = ""] = output.split("\n", 1);
+  const hasReason = command.statesReason && output.startsWith(`${first}\n${SERVICE_LOG_HEAD}`);
+  const rest = hasReason ? output.slice(first.length + 1) : output;
+  const written = source ? { quoted: new ServiceOutput(source, rest) } : { output };
+  throw StepError.with(`${name} ${hasReason ? `failed (${first})` : how}`, written);
 }
 
 /** Runs the `validate` of a service, if it has one. Rejects with `StepError` if it refuses the files. */

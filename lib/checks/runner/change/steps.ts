@@ -123,7 +123,7 @@ export interface ChangeResult {
   readonly failure?: ChangeFailure;
 }
 
-type StepCommand = Pick<ChangeCommand, "call" | "name" | "line" | "source">;
+type StepCommand = Pick<ChangeCommand, "call" | "name" | "line" | "source" | "statesReason">;
 type Explanation =
   & Pick<ChangeFailure, "validateOutput" | "serviceLog" | "errorLine">
   & Partial<Pick<ServiceLog, "exit">>;
@@ -302,7 +302,8 @@ export class ChangeSteps {
   async #runProjectStep({ task, unit }: ChangedService, step: ProjectStep): Promise<void> {
     const name = step.words ? `the step "${step.words}" of ${unit}` : `the update of ${unit}`;
     const line = task.revealed.output(describeCall(step));
-    await this.#runAudited(task, { call: { shell: programShell(step) }, name, line, source: unit });
+    const call = { shell: programShell(step) };
+    await this.#runAudited(task, { call, name, line, source: unit, statesReason: true });
     if (step.done) this.#done.push(step.done);
   }
 
