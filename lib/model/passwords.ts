@@ -136,9 +136,14 @@ export function listUrlPasswords(text: string): string[] {
   return IN_URL.flatMap((form) => Array.from(text.matchAll(form), (match) => match[2]!));
 }
 
-/** Whether a parameter of a URL has the name of a password, such as `token`. */
+/** Whether a name is that of a password, such as `api_token`. */
+export function isPasswordName(name: string): boolean {
+  return PASSWORD_NAME.test(name);
+}
+
+/** Whether a parameter of a URL has the name of a password. */
 export function hasQueryPassword({ searchParams }: URL): boolean {
-  return [...searchParams.keys()].some((name) => PASSWORD_NAME.test(name));
+  return [...searchParams.keys()].some(isPasswordName);
 }
 
 /** The check with each private value replaced. */

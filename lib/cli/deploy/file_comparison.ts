@@ -30,6 +30,7 @@ import { isDeployed } from "../../operations/deployments/record.ts";
 import { digestVersion } from "../../operations/schedules/version_digest.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { describeOtherOrigins } from "../commands/schedules/origins.ts";
+import { compareVariables, type PlannedVariables } from "./changed_variables.ts";
 
 /** A file, compared with the definitions of a cluster. */
 export interface FileComparison
@@ -43,6 +44,8 @@ export interface FileComparison
   readonly facts: PreviewFacts;
   /** By schedule whose entry a rollback has written: who has deployed the restored version, if that is known. */
   readonly restoredAuthors: ReadonlyMap<string, Author>;
+  /** By schedule. Empty without `admin` permissions. */
+  readonly variables: ReadonlyMap<string, PlannedVariables>;
 }
 
 /**
@@ -84,6 +87,7 @@ export async function compareInput(
   return {
     ...{ file, secrets, signer, unlisted, mistakes, caller },
     restoredAuthors: await findRestoredAuthors(context, plans),
+    variables: await compareVariables(context, file, plans),
     edits: steps.map(({ name, plan, recordOrigin }, index) => ({
       plan,
       recordOrigin,

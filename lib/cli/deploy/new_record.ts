@@ -38,6 +38,8 @@ import { hashCheck } from "../../operations/schedules/repair_log.ts";
 export const OBSERVERS_MAX = 3;
 /** A step names this many of its changed checks. */
 const CHANGED_CHECKS_MAX = 50;
+/** And this many of its changed variables. */
+const CHANGED_VARIABLES_MAX = 10;
 
 /** Raises `UsageError` if a value of `-ignore` names nothing, since it would then exempt nothing. */
 export function checkIgnored(
@@ -156,7 +158,7 @@ export function describeChange({ name, versions: { present: old }, next }: Plan)
   };
 }
 
-function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep {
+function makeStep(plan: Plan, { secrets, file, variables }: FileComparison): DeploymentStep {
   const { name, current, versions: { present: old }, next: { present } } = plan;
   const { rollout, watchMs, canaryWatchMs } = plan.context.settings;
   const staged = secrets?.toStage.map((it) => it.name) ?? [];
@@ -174,6 +176,7 @@ function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep
     canaryWatchMs: canaryWatchMs && Math.ceil(canaryWatchMs),
     restoredKey: file.wanted.find(({ draft }) => draft.name === name)?.restoredKey,
     changedChecks: changed.slice(0, CHANGED_CHECKS_MAX).map((check) => check.name),
+    variables: variables.get(name)?.changes?.slice(0, CHANGED_VARIABLES_MAX),
   };
 }
 

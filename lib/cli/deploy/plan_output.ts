@@ -28,6 +28,7 @@ import { describeWatch, planWatch } from "./watch_times.ts";
 import { timeText } from "../../model/views/text/times.ts";
 import { foldLines, splitDifference } from "./script_lines.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
+import { describeVariableChange } from "../../model/variable_values.ts";
 import type { Author } from "../../model/sender.ts";
 import type { SecretChange } from "../commands/secrets/secret_plan.ts";
 
@@ -59,10 +60,12 @@ type PlanTextOptions = TextOptions & { readonly authors: FileComparison["restore
 
 /** The record of a plan. */
 export function planRecord(
-  { facts, secrets, unlisted }: FileComparison,
+  { facts, secrets, unlisted, variables }: FileComparison,
   previews: readonly SchedulePreview[],
 ): PlanRecord {
-  const schedules = previews.map((preview) => scheduleRecord(preview, facts.members));
+  const schedules = previews.map((preview) =>
+    scheduleRecord(preview, facts.members, variables.get(preview.plan.name)?.changes)
+  );
   const isIdle = ({ change, steps }: PlannedScheduleRecord) =>
     change === "unchanged" && !steps.some((step) => isChange(step) || step.kind === "impossible");
   return {
@@ -78,6 +81,7 @@ export function planRecord(
 function scheduleRecord(
   preview: SchedulePreview,
   members: readonly MemberInfo[],
+  variables: PlannedScheduleRecord["variables"],
 ): PlannedScheduleRecord {
   const { plan, targeted, unreached, silenced, state } = preview;
   const tooOld = listTooOld(preview, members);
@@ -86,6 +90,7 @@ function scheduleRecord(
     schedule: plan.name,
     change: plan.change.change as PlannedScheduleRecord["change"],
     differences: plan.change.differences ?? [],
+    ...variables && { variables },
     targeted,
     steps: groupSteps(preview.steps),
     left_behind: listUnmanaged(preview, members),
@@ -294,6 +299,10 @@ function scheduleText(
   const head = `schedule ${schedule} ${verb}${members}`;
   return headText(head, options) +
     linesText(describeReplaced(preview, options.authors.get(schedule)), options) +
+    linesText(
+      (record.variables ?? []).map((it) => `  variable ${describeVariableChange(it)}`),
+      options,
+    ) +
     differenceText(differences.flatMap(splitDifference), options).replace(/^(?=.)/gm, "  ") +
     stepsText(steps, options) + linesText(notes.map((note) => `  ${note}`), options);
 }

@@ -21,6 +21,7 @@ import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { writerOf } from "../commands/entries.ts";
 import type { Plan, Stored } from "../commands/schedules/schedule_plan.ts";
+import type { FileComparison } from "./file_comparison.ts";
 import type { DeploymentSession } from "./session.ts";
 import { type Deployment, VERSIONS_STORED } from "../../operations/deployments/record.ts";
 
@@ -38,7 +39,7 @@ export function findKey({ name, current }: Stored, definition: Definition): stri
  */
 export async function storeVersions(
   { context, signer, deployment }: DeploymentSession,
-  plans: readonly Plan[],
+  { plans, variables }: Pick<FileComparison, "variables"> & { readonly plans: readonly Plan[] },
   last: Deployment | undefined,
 ): Promise<void> {
   for (const [index, { name, versions, next }] of plans.entries()) {
@@ -48,7 +49,10 @@ export async function storeVersions(
     for (const [key, definition] of new Map([[oldKey, versions.present], [newKey, next.present]])) {
       const current = key && await apiOf(context).entry(VERSIONS, key);
       if (!key || !current || current.entry !== undefined) continue;
-      const value = encodeStoredVersion(definition!);
+      const value = encodeStoredVersion(
+        definition!,
+        key === newKey ? variables.get(name)?.values : undefined,
+      );
       try {
         if (value.length > VALUE_MAX_BYTES) throw new UsageError("it is too large");
         await writerOf(context, signer).write(current, { collection: VERSIONS, key, value });

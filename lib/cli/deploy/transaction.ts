@@ -153,7 +153,7 @@ export class DeployTransaction {
     const running = { session, steps, judge, rollCall, history: this.#history, victims };
     await this.#begin(session);
     try {
-      await storeVersions(session, plans, known[0]?.deployment);
+      await storeVersions(session, { ...this.#compared, plans }, known[0]?.deployment);
       await this.#takeOver(running);
       await running.judge.prepare([...changing]);
       await this.#keepVersions(running);

@@ -138,6 +138,7 @@ function describe(deployment: Deployment, host: Host): DeploymentRecord {
       schedule: step.schedule,
       change: nameChange(step),
       state: findStepState(deployment, step, { host, hasEnded }),
+      ...step.variables && { variables: step.variables },
     })),
   };
 }

@@ -18,6 +18,7 @@ import type {
   DeploymentRecord,
   DeploymentScheduleRecord,
 } from "../../model/views/records/deployment_records.ts";
+import { VARIABLE_CHANGES } from "../../model/variable_values.ts";
 import { STAGE } from "./record.ts";
 import { DEPLOYMENT_REMARKS } from "./recovery.ts";
 
@@ -62,5 +63,6 @@ export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecor
     stages: optional(list(STAGE)),
     next_stages: optional(list(count())),
     diff: optional(list(TEXT)),
+    variables: optional(VARIABLE_CHANGES),
   })),
 });

@@ -24,6 +24,8 @@ import { NAMED_VERSIONS, type NamedVersion } from "../../model/secret_versions.t
 import { AUTHOR, type Author } from "../../model/sender.ts";
 import { ENTRY_NAME } from "../../gossip/replication/entry.ts";
 import type { DeploymentStageRecord } from "../../model/views/records/deployment_records.ts";
+import { VARIABLE_CHANGES } from "../../model/variable_values.ts";
+import type { VariableChangeRecord } from "../../model/views/records/plan_records.ts";
 import { COMMIT_END, type CommitEnd } from "./commit_end.ts";
 import { ROLLBACK_END, type RollbackEnd } from "./recovery.ts";
 import { mayOutlastRollback, OPEN_FAILURE, type OpenFailure, spansStep } from "./open_failure.ts";
@@ -67,6 +69,8 @@ export interface DeploymentStep {
   readonly changedChecks?: readonly string[] | undefined;
   /** The number of members in its target at the start, for people. Absent in older records. */
   readonly targeted?: number | undefined;
+  /** The first of the variables that it changes, for people. */
+  readonly variables?: readonly VariableChangeRecord[] | undefined;
 }
 
 /** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */
@@ -177,6 +181,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
     changedChecks: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
     targeted: trailing(count()),
     canaryWatchMs: trailing(count()),
+    variables: trailing(VARIABLE_CHANGES),
   })),
   secrets: NAMED_VERSIONS,
   observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),

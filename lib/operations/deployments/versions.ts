@@ -11,12 +11,14 @@ import {
   list,
   row,
   text,
+  trailing,
   tryDecode,
 } from "../../base/msgpack_codec.ts";
 import { type Entry, VALUE_MAX_BYTES } from "../../gossip/replication/entry.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../../gossip/replication/replicated_map.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
 import { type ArtifactName, listArtifacts } from "../../model/artifact.ts";
+import { VARIABLE_VALUES, type VariableValue } from "../../model/variable_values.ts";
 import type { Catalog } from "../schedules/catalog.ts";
 import {
   decodeDefinition,
@@ -37,11 +39,14 @@ interface StoredVersion {
   /** Listed apart, so that a daemon need not decode the definition to keep them. */
   readonly contents: readonly ArtifactName[];
   readonly definition: Uint8Array;
+  /** Absent in older records, and if the version came from no file. */
+  readonly variables?: readonly VariableValue[] | undefined;
 }
 
 const STORED = row<StoredVersion>({
   contents: list(row<ArtifactName>({ list: text({ max: 128 }), size: count() })),
   definition: bytes({ max: VALUE_MAX_BYTES }),
+  variables: trailing(VARIABLE_VALUES),
 });
 
 /**
@@ -61,10 +66,22 @@ export function makeVersionKey(name: string, removals: number, definition: Defin
 }
 
 /** The value of a version's entry. It may be too large for one. */
-export function encodeStoredVersion(definition: Definition): Uint8Array {
+export function encodeStoredVersion(
+  definition: Definition,
+  variables?: readonly VariableValue[],
+): Uint8Array {
   const artifacts = listArtifacts(definition.checks);
   const encoded = encodeDefinition({ ...definition, restoration: undefined });
-  return encodeMessage(STORED, { contents: artifacts, definition: pack(encoded) });
+  const stored = { contents: artifacts, definition: pack(encoded) };
+  const value = encodeMessage(STORED, { ...stored, variables });
+  return value.length <= VALUE_MAX_BYTES ? value : encodeMessage(STORED, stored);
+}
+
+/** The variables of the version in an entry, if they are known. */
+export function readStoredVariables(
+  entry: Entry | undefined,
+): readonly VariableValue[] | undefined {
+  return (entry?.value && tryDecode(STORED, entry.value))?.variables;
 }
 
 /** The version in an entry, if there is one. Raises `WireError`. */

@@ -27,6 +27,7 @@ import { type Mistake, mistakesIn } from "./mistakes.ts";
 import { type FileAccess, filesMatching } from "./paths.ts";
 import { type SourceNode, SourceText } from "../../../base/data_formats/source.ts";
 import type { Translator } from "./translator.ts";
+import { findVariableNames } from "../variables/used_values.ts";
 
 /** The extensions of programs. Such a file is still accepted if its content is data. */
 const PROGRAM_FILE = /\.([cm]?[jt]s|py|rb|sh|go|pl|lua)$/i;
@@ -111,6 +112,8 @@ export class IncludeReader {
   uses: FileUse[] = [];
   /** The variables that any of the files refers to. */
   readonly named: Set<string> = new Set();
+  /** For each file that the user named: the user's variables with its `defaults`. */
+  readonly scopes: ScopeVariables[] = [];
   /** For each file, the variables of its `defaults` that are set only in sections. */
   readonly loneNames: Map<string, readonly LoneName[]> = new Map();
   /** Bytes of the files that were read. */
@@ -176,6 +179,7 @@ export class IncludeReader {
       return;
     }
     const open = this.#withDefaults({ ...caller, path, positions }, parts.defaults);
+    if (caller.chain.length === 0) this.scopes.push(open.layers.variables);
     for (const entry of parts.includes) await this.#include(entry, open);
     if (parts.checks === undefined) return;
     const { layers: { variables }, isUnused, calls, within } = open;
@@ -240,7 +244,7 @@ export class IncludeReader {
         },
       );
       this.#options.onParsed(root);
-      const names = new Set(positions.text.matchAll(/\bvars\.([\w-]+)/g).map(([, name]) => name!));
+      const names = new Set(findVariableNames(positions.text));
       this.#files.set(path, { ...read, names, parts: splitFile(root) });
     });
     return this.#files.get(path);

@@ -56,6 +56,9 @@ import { asWritten, type SourceNode, type Written } from "../../../base/data_for
 import type { Translator } from "./translator.ts";
 import { writtenCheck } from "./written.ts";
 import { privateKeyWarnings } from "../../../model/private_keys.ts";
+import type { VariableValue } from "../../../model/variable_values.ts";
+import { hasSecretFile } from "../../file_fields.ts";
+import { listSecretNames, listUsedValues } from "../variables/used_values.ts";
 
 /** What to load. */
 export interface LoadOptions extends VariableSources {
@@ -87,6 +90,8 @@ export interface LoadOptions extends VariableSources {
 export interface GivenVariables {
   readonly names: readonly string[];
   readonly used: ReadonlySet<string>;
+  /** Once all is loaded: the values of the used ones, and of the `defaults` of the files that the user named. */
+  listValues(): VariableValue[];
 }
 
 /**
@@ -125,7 +130,11 @@ async function loaded(asked: LoadOptions, access: FileAccess): Promise<Loader> {
   const variables = await loadVariables({ ...options, onLoneNames, onParsed }, access);
   const given = { access, variables, variableRoots, loneNames: loneNames.flat(), mistakes };
   const loader = new Loader(options, given);
-  options.onVariables?.({ names: Object.keys(variables.value), used: loader.usedVariables });
+  options.onVariables?.({
+    names: Object.keys(variables.value),
+    used: loader.usedVariables,
+    listValues: () => loader.listValues(),
+  });
   for (const path of options.paths) {
     const files = await filesAt(path, access);
     if (files.length === 0) {
@@ -145,6 +154,11 @@ const BODY_BYTES = 16;
 /** A file of this size always stays in its check. */
 const SMALL_FILE_BYTES = 512;
 
+function isSecret(check: Check): boolean {
+  return hasSecretFile(check) ||
+    (check.onlyIf?.type === "check" && hasSecretFile(check.onlyIf.check));
+}
+
 function namesFile(check: Check): boolean {
   return hasSource(check) || namesTemplate(check);
 }
@@ -161,6 +175,9 @@ class Loader {
   /** The files of variables, and the check files, which have the items of `for` and the parameters of includes. */
   readonly #roots: SourceNode[];
   #longIntegers: LongIntegers | undefined;
+  readonly #given: Written<Variables>;
+  /** The variables in the templates of checks with `secret`. */
+  readonly #secretNames = new Set<string>();
   /** The uses that have produced each check. Several includes of one file can produce the same check. */
   readonly #makers = new Map<Check, Maker[]>();
   readonly #problems: Problem[] = [];
@@ -182,6 +199,7 @@ class Loader {
     },
   ) {
     this.#mistakes = mistakes;
+    this.#given = variables;
     this.#loneNames = loneNames;
     this.#roots = [...variableRoots];
     this.#options = options;
@@ -222,7 +240,11 @@ class Loader {
     maker: Maker,
     { spreadBytes }: { readonly spreadBytes?: number } = {},
   ): Promise<Check | undefined> {
-    const { path, source: { variables = NO_VARIABLES }, item, onVariable } = maker;
+    const { path, source: { variables = NO_VARIABLES }, item } = maker;
+    const onVariable = (name: string) => {
+      maker.onVariable(name);
+      if (isSecret(check)) this.#secretNames.add(name);
+    };
     const inlineBytes = spreadBytes ?? this.#options.inlineBytes ?? CHECK_FILE_MAX_BYTES;
     if (this.#files.bytes > CHECKS_MAX_LENGTH) return undefined;
     const read = async (source: string) => {
@@ -307,6 +329,17 @@ class Loader {
 
   get usedVariables(): ReadonlySet<string> {
     return this.#files.named;
+  }
+
+  listValues(): VariableValue[] {
+    const makers = [...this.#makers].flatMap(([check, all]) => isSecret(check) ? all : []);
+    const inFiles = makers.length > 0
+      ? listSecretNames(this.#roots, makers.some((it) => it.isRole))
+      : [];
+    return listUsedValues([...this.#files.scopes, this.#given].map(({ written }) => written), {
+      used: this.usedVariables,
+      secret: new Set([...this.#secretNames, ...inFiles]),
+    });
   }
 
   /** The checks of all files. Rejects with `CheckFileError`. */

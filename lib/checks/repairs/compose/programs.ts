@@ -28,7 +28,11 @@ const PULL_REASONS = [
   ...["pull access denied", "access to the resource is denied", "denied", "toomanyrequests"],
   ...["no such host", "server misbehaving", "connection refused", "connection reset by peer"],
   ...["network is unreachable", "no route to host", "i/o timeout", "timeout exceeded"],
-  ...["TLS handshake timeout", "certificate signed by unknown authority", "certificate has expired"],
+  ...[
+    "TLS handshake timeout",
+    "certificate signed by unknown authority",
+    "certificate has expired",
+  ],
   ...["HTTP response to HTTPS client", "unexpected HTTP status: [0-9]{3}"],
   ...["error getting credentials", "no space left on device"],
 ].join("|");

@@ -11,6 +11,7 @@ import type {
 } from "../../../model/views/records/deployment_records.ts";
 import { paint, type Style, table, type TextOptions } from "../../../model/views/text/table.ts";
 import { ageText, lengthText, timeText } from "../../../model/views/text/times.ts";
+import { describeVariableChange } from "../../../model/variable_values.ts";
 import { printOutput } from "../../output.ts";
 import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -63,7 +64,8 @@ function listText(
     const startMs = Date.parse(start);
     const time = options.terminal ? `${ageText(options.nowMs - startMs)} ago` : timeText(startMs);
     const first = [id, time, nameAuthor(each), nameSource(each)];
-    const last = [comment, errorLine, cause, ending].filter(Boolean).join("; ");
+    const changes = new Set(each.schedules.flatMap(describeVariables));
+    const last = [comment, ...changes, errorLine, cause, ending].filter(Boolean).join("; ");
     return [...first.map((text) => ({ text: printable(text) })), state, { text: printable(last) }];
   });
   return table(COLUMNS, { ...options, rows });
@@ -97,10 +99,15 @@ function detailText(record: DeploymentRecord, options: TextOptions): string {
         `schedule ${each.schedule} (${each.change}): ${labelDeployedSchedule(record, each).label}`,
         "bold",
       ),
+      ...describeVariables(each).map((text) => line(`  variable ${text}`)),
       ...describeStages(record, each, options).map((text) => line(`  ${text}`)),
       ...each.diff?.map((text) => line(`    ${text}`, STYLES[text[0] ?? ""])) ?? [],
     ]),
   ].join("");
+}
+
+function describeVariables({ variables = [] }: DeploymentScheduleRecord): string[] {
+  return variables.map(describeVariableChange);
 }
 
 /** On a terminal, each stage also has the states of its members. */

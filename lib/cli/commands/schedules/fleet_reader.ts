@@ -23,7 +23,7 @@ import type { Deployment } from "../../../operations/deployments/record.ts";
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
   /** A context whose settings come from the keys of this schedule. */
-  readonly context: ContextWith<"rollout" | "variables">;
+  readonly context: ContextWith<"rollout">;
   /** For messages. */
   readonly place: ValueSource;
   readonly draft: Draft;

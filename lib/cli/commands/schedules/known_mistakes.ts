@@ -6,7 +6,6 @@
 import { quoteWord } from "../../../base/quote.ts";
 import { isTargeted } from "../../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
-import { hasSecretFile } from "../../../checks/file_fields.ts";
 import { sharedPathWarnings } from "../../managed_files.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
@@ -22,7 +21,7 @@ export function listOmissions(
   plans: readonly Plan[],
   cluster: Pick<ClusterFacts, "schedules" | "members">,
 ): string[] {
-  return wanted.flatMap(({ context, draft: { name, target, checks }, variables, overridden }) => {
+  return wanted.flatMap(({ draft: { name, target }, variables, overridden }) => {
     const plan = plans.find((each) => each.name === name)!;
     const before = plan.versions.present?.target;
     if (origin === undefined || before === undefined || plan.change.change === "unchanged") {
@@ -54,7 +53,7 @@ export function listOmissions(
       variables?.used.has(each) && !overridden?.includes(each) && !missing.includes(each)
     );
     for (const each of replaced) {
-      const value = checks.some(hasSecretFile) ? undefined : context.settings.variables?.[each];
+      const value = variables?.listValues().find((it) => it.name === each)?.shown;
       const own = value === undefined ? "its own value" : JSON.stringify(value);
       found.push(
         `schedule ${name} was last deployed with -var ${quoteWord(each)}, which the fleet file ` +

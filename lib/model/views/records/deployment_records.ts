@@ -3,6 +3,7 @@
  * @module
  */
 import type { Integer, Time } from "./json_types.ts";
+import type { VariableChangeRecord } from "./plan_records.ts";
 
 /** The last deployments. */
 export interface DeploymentsRecord {
@@ -97,6 +98,8 @@ export interface DeploymentScheduleRecord {
    * single deployment, for `admin`, and while both versions are stored.
    */
   readonly diff?: readonly string[];
+  /** The first ten variables that it changes. */
+  readonly variables?: readonly VariableChangeRecord[];
 }
 
 /** The members that got a version together. */

@@ -34,6 +34,8 @@ export interface PlannedScheduleRecord {
    */
   readonly change: "added" | "replaced" | "unchanged" | "removed" | "rolled_back";
   readonly differences: readonly DifferenceRecord[];
+  /** The variables that differ from those of the deployed version, if any. Only for `admin`. */
+  readonly variables?: readonly VariableChangeRecord[];
   /** The members that the schedule targets. */
   readonly targeted: readonly string[];
   /** Empty for cron schedules. A job has only steps of the kind `unknown`. */
@@ -49,6 +51,18 @@ export interface PlannedScheduleRecord {
   readonly state?: "paused" | "halted" | "blocked";
   /** Present if `deploy` would watch its stages because of a restart, a reload or an action. */
   readonly watch?: PlannedWatchRecord;
+}
+
+/**
+ * A variable that changes. Only `admin` gets its values, and only if both are short, the same on all members, and
+ * not confidential.
+ */
+export interface VariableChangeRecord {
+  readonly name: string;
+  /** Also absent if the old version does not have it. */
+  readonly before?: string;
+  /** Also absent if the new version does not have it. */
+  readonly after?: string;
 }
 
 /** How long `deploy` would watch the stages of a schedule. */

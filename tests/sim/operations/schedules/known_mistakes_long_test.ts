@@ -1,5 +1,5 @@
 /** Known mistakes and omissions are refused before anything is sent, and `-force` sends them. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { managed, startHosts } from "./deploy_lab.ts";
 
 const PATH = "/srv/conf";
@@ -115,6 +115,35 @@ Deno.test("-var overrides a fleet file, whose next deploy must repeat it or forc
   files["app.json"] = { conf: { ...managed(PATH, "{{vars.tag}}"), secret: true, mode: "0600" } };
   await run("deploy fleet.json -var tag=new");
   assertMatch(await run("plan fleet.json"), /would replace by its own value/);
+});
+
+Deno.test("plans and deployments name the changed variables, and show no secret value", async () => {
+  using lab = await startHosts(1);
+  const { files, run } = lab;
+  const secret = (path, text) => ({ ...managed(path, text), secret: true, mode: "0600" });
+  files["key.json"] = { key: secret("/srv/key", "{{vars.inner}}") };
+  files["pin.txt"] = "{{vars.pin}}";
+  files["app.json"] = {
+    defaults: { size: 1 },
+    include: { file: "key.json", with: { inner: "{{vars.outer}}" } },
+    ...role("{{vars.tag}} {{vars.same}} {{vars.size}} {{vars.seed}}"),
+    seed: secret("/srv/seed", "{{vars.seed}}"),
+    pin: { ...secret("/srv/pin"), template: "pin.txt" },
+  };
+  const flags = (tag, word) =>
+    `app.json -nodes n* -var same=1 -var tag=${tag} ` +
+    ["outer", "pin", "seed"].map((name) => `-var ${name}=${word}`).join(" ");
+  const listLines = (text) => text.match(/(?<=^ +variable ).*/gm);
+  const hidden = ["outer changes", "pin changes", "seed changes"];
+  await run(`deploy ${flags("r1", "amber")}`);
+  files["app.json"].defaults.size = 2;
+  const changes = [...hidden, 'size: "1" -> "2"', 'tag: "r1" -> "r2"'];
+  assertEquals(listLines(await run(`plan ${flags("r2", "coral")}`)), changes);
+  await run(`deploy ${flags("r2", "coral")}`);
+  assertStringIncludes(await run("deployments"), changes.join("; "));
+  const back = [...hidden, 'size: "2" -> "1"', 'tag: "r2" -> "r1"'];
+  assertEquals(listLines(await run("rollback app")), back);
+  assertEquals(listLines(await run(`plan ${flags("r2", "coral")}`)), changes);
 });
 
 Deno.test("another file of the same name takes a schedule from all its members only with -name", async () => {
