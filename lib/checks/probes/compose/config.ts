@@ -8,7 +8,7 @@ import type { ProbeContext } from "../../probe_context.ts";
 import { nonBlankLines } from "../programs.ts";
 import type { ComposeContainer } from "./containers.ts";
 import { parseOutput, runDocker } from "../docker/client.ts";
-import { findFolder, type ProjectSpec, selectProject } from "./spec.ts";
+import { findFolder, listVariableFiles, type ProjectSpec, selectProject } from "./spec.ts";
 
 type ByName<T> = Readonly<Record<string, T>>;
 
@@ -70,7 +70,7 @@ export interface ProjectConfig {
   readonly secrets?: ByName<{ readonly file?: string }>;
 }
 
-/** The future content of one Compose file, in a dry run. */
+/** The future content of one Compose file, or of a file with its variables, in a dry run. */
 export interface ComposeDraft {
   readonly path: string;
   readonly text: string;
@@ -97,8 +97,17 @@ function runConfig(
 ) {
   const folder = findFolder(spec);
   const paths = spec.paths.map((path) => path === draft?.path ? "-" : path);
-  const args = selectProject({ ...spec, paths, folder });
-  return runDocker([...args, "config", ...flags], context, { folder, stdin: draft?.text });
+  const variableFiles = listVariableFiles(spec);
+  const isReread = draft !== undefined && variableFiles.includes(draft.path);
+  const envFiles = isReread
+    ? variableFiles.map((path) => path === draft.path ? "/dev/stdin" : path)
+    : spec.envFiles;
+  const args = selectProject({ ...spec, paths, folder, envFiles });
+  return runDocker([...args, "config", ...flags], context, {
+    folder,
+    stdin: draft?.text,
+    isReread,
+  });
 }
 
 /** Resolves with `undefined` if Compose does not accept the files. Rejects with `HostError`. */

@@ -33,6 +33,11 @@ if [ -d /run/systemd/system ] && systemctl -q is-active docker.socket; then
   case $(systemctl is-active docker.service) in inactive | failed | deactivating) exit ${STOPPED} ;; esac
 fi`;
 
+/** Replaces the pipe 6 by a file in memory, which has no name by the time that it gets the content. */
+const COPY_INPUT = `
+file=$(mktemp /dev/shm/gossipcheck.XXXXXX) && exec 7>"$file" 8<"$file" && rm "$file" && cat <&6 >&7 || exit
+exec 6<&8 7>&- 8<&-`;
+
 /** Docker has not answered in time. */
 export class DockerTimeoutError extends HostError {}
 
@@ -40,6 +45,8 @@ export class DockerTimeoutError extends HostError {}
 export interface DockerCall {
   readonly folder?: string;
   readonly stdin?: string | undefined;
+  /** Whether `docker` can open `/dev/stdin` more than once. */
+  readonly isReread?: boolean;
 }
 
 /** The context of a probe, whose `timeoutMs` is the time that remains of it. */
@@ -63,13 +70,13 @@ export function limitCalls(context: ProbeContext, timeoutMs: number): ProbeConte
 export async function runDocker(
   args: readonly string[],
   context: ProbeContext,
-  { folder = "/", stdin }: DockerCall = {},
+  { folder = "/", stdin, isReread }: DockerCall = {},
 ): Promise<ProgramOutput> {
   const timeoutMs = Math.round(TIMEOUT_SHARE * (context.timeoutMs ?? CHECK_TIMEOUT_MS));
   const script = `set -- ${[folder, ...args].map(quoteWord).join(" ")}
 ${ENTER_PROJECT}
 command -v docker >/dev/null || exit ${NOT_INSTALLED}
-${REQUIRE_STARTED}
+${REQUIRE_STARTED}${isReread ? COPY_INPUT : ""}
 exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
   const { end, output, errors, droppedBytes } = await context.host.runShell(script, {
     id: crypto.randomUUID(),

@@ -7,8 +7,8 @@ import { Buffer } from "node:buffer";
 import type { Verb } from "../../../model/change_groups.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { type ComposeDraft, readConfig } from "../../probes/compose/config.ts";
-import type { ProjectSpec } from "../../probes/compose/spec.ts";
-import { readProject } from "../../probes/compose/project.ts";
+import { listVariableFiles, type ProjectSpec } from "../../probes/compose/spec.ts";
+import { isOutdated, type Project, readProject } from "../../probes/compose/project.ts";
 import { planProject, planRestart } from "../../repairs/compose/plan.ts";
 import { listEnvFiles, listReaders, NO_PATH } from "../../repairs/compose/readers.ts";
 import {
@@ -38,7 +38,8 @@ export async function forecastProject(
   { verb, path = NO_PATH, plan, isRollback }: ProjectCause,
   context: ProbeContext,
 ): Promise<string> {
-  const draft = spec.paths.includes(path) ? findDraft(path, plan) : undefined;
+  const isRead = [...spec.paths, ...listVariableFiles(spec)].includes(path);
+  const draft = isRead ? findDraft(path, plan) : undefined;
   const project = await readProject(spec, context, draft);
   const raw = await readConfig(spec, context, { draft, isRaw: true });
   const refusal = draft && !isRollback && project.config &&
@@ -46,7 +47,7 @@ export async function forecastProject(
   if (refusal) throw new RepairRefusal(refusal);
   if (project.config === undefined) {
     // An env file may still be missing, so only the names of the services are known.
-    if (draft === undefined) return "";
+    if (draft === undefined || !spec.paths.includes(path)) return "";
     if (raw === undefined) return " (warning: Compose rejects it with the present files)";
     const present = new Set(project.containers.map(({ service }) => service));
     const wanted = Object.keys(raw.services).filter((name) => !raw.services[name]!.profiles);
@@ -55,23 +56,33 @@ export async function forecastProject(
       phrase("remove", [...present].filter((name) => !(name in raw.services))),
     ]) + describeRisks(raw, project.containers);
   }
+  if (draft === undefined && spec.paths.includes(path)) return "";
+  const users = Object.keys(project.config.services)
+    .filter((name) => listEnvFiles(raw, name).includes(path));
+  const changed = withOutdated(project, users);
+  const { preparations = [], changes = [] } = draft || users.length > 0
+    ? planProject(changed, "change")
+    : {};
+  const isKept = (name: string) =>
+    !changed.services.some((it) => it.name === name && it.containers.some(isOutdated));
+  const readers = verb === "restart" ? listReaders(project, [path], raw).filter(isKept) : [];
+  const steps = [...preparations, ...changes, ...planRestart(project, readers)];
+  const text = join(steps.map(({ words }) => words));
+  if (draft === undefined) return text;
   const containers = project.services.flatMap((service) => service.containers);
-  const risks = describeRisks(project.config, containers);
-  if (draft !== undefined) {
-    const { preparations, changes } = planProject(project, "change");
-    const steps = join([...preparations, ...changes].map(({ words }) => words));
-    return steps ? steps + risks : ", which changes no container";
-  }
-  if (spec.paths.includes(path)) return "";
-  const replaced = project.services.filter(({ name, run }) =>
-    !run && listEnvFiles(raw, name).includes(path)
-  ).map(({ name }) => name);
-  const readers = verb === "restart" ? listReaders(project, [path], raw) : [];
-  const restarted = readers.filter((name) => !replaced.includes(name));
-  return join([
-    phrase("replace", replaced),
-    ...planRestart(project, restarted).map(({ words }) => words),
-  ]);
+  return text ? text + describeRisks(project.config, containers) : ", which changes no container";
+}
+
+/** The project after a change of the env file of some services. */
+function withOutdated(project: Project, names: readonly string[]): Project {
+  if (names.length === 0) return project;
+  const services = project.services.map((service) => ({
+    ...service,
+    containers: service.containers.map((each) =>
+      names.includes(service.name) ? { ...each, difference: "outdated" as const } : each
+    ),
+  }));
+  return { ...project, services, isApplied: false };
 }
 
 function findDraft(path: string, plan: RepairPlan | undefined): ComposeDraft | undefined {
