@@ -40,6 +40,8 @@ Deno.test("the roles are valid together, and get no warning", async () => {
     mariadb: { name: "shop", password: secret, clients: ["192.0.2.%"] },
     firewall: { cluster: ["192.0.2.0/24"] },
     git: { path: "/srv/app", url: "/srv/app.git", revision: "v1" },
+    docker_login: { registry: "registry.test", user: "shop", password: secret },
+    docker_images: { repository: "registry.test/shop" },
     container: { name: "web", image: "localhost/web:1" },
   };
   const include = Object.entries(parameters)

@@ -1,38 +1,67 @@
-/** Types the guide to Compose. Images of busybox stand in for the database and the application. */
-import { assert, assertEquals } from "@std/assert";
-import { isOutput, stepsOf } from "../../support/hosts/document.ts";
+/** Types the guide to Compose, and tries its two example roles. */
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { isOutput } from "../../support/hosts/document.ts";
+import { dockerTest, makeImage, REGISTRY, tryShell } from "../../support/hosts/docker_host.ts";
+import { eventually } from "../../support/process.ts";
 import {
-  bootDockerHost,
-  dockerTest,
-  makeImage,
-  startMembers,
-  tryShell,
-  writeFile,
-} from "../../support/hosts/docker_host.ts";
-import { PROJECT } from "../../support/programs.ts";
+  bootShopServer,
+  GUIDE,
+  MISSING_FOR_SHOP,
+  PASSWORD,
+  pushRelease,
+  writeGuideFiles,
+} from "./shop_server.ts";
 
-const PASSWORD = "a$b#c d\"e\\f'g`h";
-const SHOP = "registry.example.com/shop";
+dockerTest("the guide to Compose", async (test) => {
+  await using host = await bootShopServer();
+  const type = async (command) =>
+    (await tryShell(host, `cd /site; curl() { command curl -sS "$@"; }; { ${command}; } 2>&1`))
+      .stdout;
+  await pushRelease(host, "1.0");
+  await pushRelease(host, "1.1");
+  await pushRelease(host, "1.2", { before: "echo 'no such column: price' >&2; exit 1" });
+  await writeGuideFiles(host);
+  await host.sh("systemctl disable --now docker.socket docker.service");
 
-dockerTest("the guide to Compose does what it shows", async () => {
-  await using host = await bootDockerHost();
-  await host.sh(`${makeImage("base:1")}
-    for name in pg_isready migrate; do
-      echo '#!/bin/sh' | install /dev/stdin /var/tmp/image/bin/$name
-    done
-    ${makeImage("postgres:17.6")}
-    ${makeImage(`${SHOP}:1.0`, { page: "shop 1.0" })}
-    ${makeImage(`${SHOP}:1.1`, { before: "echo 'no such column: price' >&2; exit 1" })}
-    ${writeFile("/site/db.txt", PASSWORD)}
-    cp -r ${PROJECT}examples/roles /site; gcheck keygen -out /key
-    systemctl disable --now docker.socket docker.service`);
-  await startMembers([host], "-keyring-file /key -tags role=web");
-  for (const step of stepsOf(Deno.readTextFileSync(`${PROJECT}docs/guide/compose.md`))) {
-    if (step.type === "file") await host.sh(writeFile(`/site/${step.name}`, step.content));
-    if (step.type !== "command") continue;
-    const script = `cd /site; curl() { command curl -s "$@"; }; { ${step.command}; } 2>&1`;
-    const { stdout } = await tryShell(host, script);
-    assert(isOutput(stdout.split("\n").slice(0, -1), step.output), `$ ${step.command}\n${stdout}`);
-  }
-  assertEquals(await host.sh(`docker exec shop-web-1 sh -c 'printf %s "$PGPASSWORD"'`), PASSWORD);
-});
+  await test.step("its commands do what it shows", async () => {
+    for (const { command, output } of GUIDE.filter((step) => step.type === "command")) {
+      const text = await type(command);
+      assert(isOutput(text.split("\n").slice(0, -1), output), `$ ${command}\n${text}`);
+      assertNotMatch(text, /gcheck: warning/);
+      if (command.includes(" logs ")) assertMatch(text, /listening/);
+    }
+    const read = `docker compose exec -T web sh -c 'printf %s "$PGPASSWORD"'`;
+    assertEquals(await host.sh(`cd /srv/shop; ${read}`), PASSWORD);
+  });
+
+  await test.step("the plan of a new tag has the true order", async () => {
+    const plan = await type("gcheck plan fleet.yaml -var tag=1.3");
+    assertMatch(
+      plan,
+      /pull the image of migrate and web, run migrate, replace web \(start-first\)/,
+    );
+  });
+
+  await test.step("a failed pull has Docker's reason", async () => {
+    await type("gcheck deploy fleet.yaml -var tag=1.3 -yes");
+    const last = await type("gcheck deployments | head -n 2");
+    assertMatch(last, /"1.0" -> "1.3".*failed \((manifest unknown|not found)\)/);
+  });
+
+  await test.step("the login is repaired", async () => {
+    await host.sh(`docker logout ${REGISTRY}`);
+    await type("gcheck schedule run shop");
+    await host.sh(`docker pull -q ${REGISTRY}/shop:1.1`);
+  });
+
+  await test.step("the job keeps the newest images, and those in use", async () => {
+    const tags = Array.from({ length: 13 }, (_, at) => `2.${at}`);
+    await host.sh(`sleep 1; ${tags.map((tag) => makeImage(`${REGISTRY}/shop:${tag}`)).join("")}
+      docker tag ${REGISTRY}/shop:2.12 ${REGISTRY}/shop:newest`);
+    const output = await type("gcheck schedule run images");
+    await eventually(async () => {
+      const left = await host.sh(`docker images --format {{.Tag}} ${REGISTRY}/shop`);
+      assertEquals(left.split("\n").sort(), ["1.0", "newest", ...tags].sort(), output);
+    });
+  });
+}, MISSING_FOR_SHOP);

@@ -158,13 +158,14 @@ export function makeImage(name: string, { page = name, before = "" }: ImageOptio
 /** The address of the registry of `startRegistry`. */
 export const REGISTRY = "127.0.0.1:5000";
 
-/** Starts a registry on the loopback interface of a host, and waits until it answers. */
-export async function startRegistry(host: Container): Promise<void> {
+/** Starts a registry on the loopback interface of a host, and waits until it answers. `users` is a htpasswd file. */
+export async function startRegistry(host: Container, users?: string): Promise<void> {
   const storage = { filesystem: { rootdirectory: "/var/tmp/registry" } };
-  const config = JSON.stringify({ version: "0.1", storage, http: { addr: REGISTRY } });
+  const auth = users && { htpasswd: { realm: "test", path: users } };
+  const config = JSON.stringify({ version: "0.1", storage, auth, http: { addr: REGISTRY } });
   await host.sh(`${writeFile("/etc/registry.yml", config)}
     systemd-run --quiet --unit registry docker-registry serve /etc/registry.yml`);
-  await eventually(() => host.sh(`curl -fsS http://${REGISTRY}/v2/`), { timeoutMs: 60_000 });
+  await eventually(() => host.sh(`curl -sS http://${REGISTRY}/v2/`), { timeoutMs: 60_000 });
 }
 
 /** Shell commands that make an image, whose name begins with `REGISTRY`, in that registry only. */
