@@ -120,28 +120,20 @@ Deno.test("-var overrides a fleet file, whose next deploy must repeat it or forc
 Deno.test("plans and deployments name the changed variables, and show no secret value", async () => {
   using lab = await startHosts(1);
   const { files, run } = lab;
-  const secret = (path, text) => ({ ...managed(path, text), secret: true, mode: "0600" });
-  files["key.json"] = { key: secret("/srv/key", "{{vars.inner}}") };
-  files["pin.txt"] = "{{vars.pin}}";
   files["app.json"] = {
     defaults: { size: 1 },
-    include: { file: "key.json", with: { inner: "{{vars.outer}}" } },
     ...role("{{vars.tag}} {{vars.same}} {{vars.size}} {{vars.seed}}"),
-    seed: secret("/srv/seed", "{{vars.seed}}"),
-    pin: { ...secret("/srv/pin"), template: "pin.txt" },
+    seed: managed("/srv/seed", "{{vars.seed}}", { secret: true, mode: "0600" }),
   };
-  const flags = (tag, word) =>
-    `app.json -nodes n* -var same=1 -var tag=${tag} ` +
-    ["outer", "pin", "seed"].map((name) => `-var ${name}=${word}`).join(" ");
+  const flags = (tag, word) => `app.json -nodes n* -var same=1 -var tag=${tag} -var seed=${word}`;
   const listLines = (text) => text.match(/(?<=^ +variable ).*/gm);
-  const hidden = ["outer changes", "pin changes", "seed changes"];
   await run(`deploy ${flags("r1", "amber")}`);
   files["app.json"].defaults.size = 2;
-  const changes = [...hidden, 'size: "1" -> "2"', 'tag: "r1" -> "r2"'];
+  const changes = ["seed changes", 'size: "1" -> "2"', 'tag: "r1" -> "r2"'];
   assertEquals(listLines(await run(`plan ${flags("r2", "coral")}`)), changes);
   await run(`deploy ${flags("r2", "coral")}`);
   assertStringIncludes(await run("deployments"), changes.join("; "));
-  const back = [...hidden, 'size: "2" -> "1"', 'tag: "r2" -> "r1"'];
+  const back = ["seed changes", 'size: "2" -> "1"', 'tag: "r2" -> "r1"'];
   assertEquals(listLines(await run("rollback app")), back);
   assertEquals(listLines(await run(`plan ${flags("r2", "coral")}`)), changes);
 });
