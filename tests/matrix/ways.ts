@@ -208,6 +208,31 @@ export const WAYS: Record<string, (name: string, port: number) => Way> = {
       };
     },
   }),
+  // The proxy passes each connection to any container of `web`.
+  "compose-start-first": (name, port) => ({
+    publish: (release) =>
+      `docker image inspect ${name}-proxy:1 >/dev/null 2>&1 || { ${
+        makeImage(`${name}-proxy:1`)
+      } }\n` +
+      image(name, release),
+    checks(release) {
+      const path = `/srv/${name}/compose.yaml`;
+      const { services } = JSON.parse(composeFile(name, port, release, { migrates: true }));
+      const { ports, ...web } = services.web;
+      const test = ["CMD", "wget", "-qO-", `127.0.0.1:${port}`];
+      services.web = {
+        ...web,
+        healthcheck: { test, interval: "1s" },
+        deploy: { update_config: { order: "start-first" } },
+      };
+      const command = `nc -ll -p ${port} -e nc web ${port}`;
+      services.proxy = { image: `${name}-proxy:1`, command, ports, init: true };
+      return {
+        file: managed(path, JSON.stringify({ services })),
+        release: { type: "compose", path, repair: true, depends_on: "file", recheck: "5s" },
+      };
+    },
+  }),
   // The unit has no `Restart=`, since each visitor of its socket starts it.
   socket: (name, port) => ({
     publish: () =>

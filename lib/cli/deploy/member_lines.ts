@@ -89,15 +89,20 @@ export class MemberLines {
 
 /** A member reports only that it has loaded its change. The plan says how. */
 function describeRestart(checks: readonly Check[], changes: readonly PlanStep[]): string {
-  const subscriptions = findChangeGroups(checks).flatMap(({ services }) => [...services.values()]);
+  const subscriptions = findChangeGroups(checks).flatMap(({ services }) => [...services]);
+  const isProject = (name: string) =>
+    checks.some((it) => it.name === name && it.type === "compose");
   const verbs = new Set(
     changes.filter(({ restarts }) => restarts.length > 0).flatMap(({ check }) => {
-      const subscribed = subscriptions.flatMap((verbs) => verbs.get(check) ?? []);
+      const subscribed = subscriptions.flatMap(([service, verbs]): string[] =>
+        verbs.has(check) ? [isProject(service) ? "update" : verbs.get(check)!] : []
+      );
       return subscribed.length > 0 ? subscribed : ["start"];
     }),
   );
   if (verbs.has("start")) return "started";
   if (verbs.has("restart")) return "restarted";
+  if (verbs.has("update")) return "updated its containers";
   if (verbs.has("reload")) return "reloaded";
   const changed = new Set(changes.map(({ check }) => check));
   const hasAction = checks.some((check) => changed.has(check.name) && followingAction(check));

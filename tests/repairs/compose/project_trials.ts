@@ -2,10 +2,13 @@
  * Trials of the check type `compose` with what real projects have: env files, networks, volumes and rare fields.
  * @module
  */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { startMembers } from "../../support/hosts/docker_host.ts";
+import { eventually } from "../../support/process.ts";
 import { managed, shop, TestProject } from "./project.ts";
 
 const REPAIR = { repair: true, recheck: "5s" };
+const WAIT = { timeoutMs: 120_000, intervalMs: 1_000 };
 const WEB = { image: "shop:1", restart: "always", ports: ["8080:80"] };
 const IDLE = { image: "shop:1", command: "sleep 9999", init: true };
 
@@ -124,6 +127,51 @@ export const PROJECT_TRIALS: Record<string, (project: TestProject) => Promise<vo
     await project.host.sh("docker rm shop-prepare-1; docker stop shop-worker-1");
     await project.expect(/^repaired: [^;]*: worker is stopped \(exit 0\)/, REPAIR);
     assertEquals(await project.countMigrations(), 1);
+  },
+
+  async "a schedule warns of a container whose profile it has had active"(project) {
+    const inProfile = (name) => ({ ...IDLE, profiles: [name] });
+    await project.write({ services: { web: WEB, old: inProfile("a"), debug: inProfile("b") } });
+    await project.compose("--profile '*' up -d");
+    const run = async (fields) => {
+      const role = { shop: { type: "compose", path: TestProject.PATH, ...fields } };
+      await project.write(role, "role.json");
+      return await project.host.sh(`
+        gcheck schedule add shop -file /srv/shop/role.json -every 1h -nodes '*' >/dev/null
+        gcheck schedule run shop >/dev/null; gcheck status`);
+    };
+    assertNotMatch(await run({ profiles: "a" }), /still runs/);
+    assertMatch(await run({}), /yaml: old still runs, although [^;]*; stop it$/m);
+    await project.compose("stop old");
+    assertNotMatch(await run({}), /still runs/);
+  },
+
+  async "a failed pull pages nobody while the old release serves"(project) {
+    const notify = JSON.stringify([{ name: "log", command: "cat >>/tmp/notified" }]);
+    await project.host.sh("systemctl stop member; : >/tmp/notified; touch /srv/runs/well");
+    await startMembers([project.host], `-notify-wait 1s -notify '${notify}'`);
+    const healthcheck = { test: ["CMD", "ls", "/runs/well"], interval: "1s" };
+    const web = { ...WEB, volumes: ["/srv/runs:/runs"], healthcheck };
+    const send = async (image) => {
+      await project.write({
+        file: managed("compose.yaml", { services: { web: { ...web, image } } }),
+        shop: { type: "compose", path: TestProject.PATH, ...REPAIR },
+      }, "role.json");
+      await project.host.sh(
+        "gcheck schedule add shop -file /srv/shop/role.json -every 10s -nodes '*'",
+      );
+    };
+    const read = () => project.host.sh("cat /tmp/notified");
+    await send("shop:1");
+    await eventually(async () => assertMatch(await read(), /repaired/), WAIT);
+    await send("127.0.0.1:9/shop:2");
+    const warning = /\[WARNING\] shop\/file [^[]*failed \(connection refused\)/;
+    await eventually(async () => assertMatch(await read(), warning), WAIT);
+    // The runs of its back-off.
+    await project.host.sh("sleep 30");
+    assertNotMatch(await read(), /CRITICAL/);
+    await project.host.sh("rm /srv/runs/well");
+    await eventually(async () => assertMatch(await read(), /CRITICAL.*web is unhealthy/), WAIT);
   },
 
   async "the remains of a failed first installation are no state to return to"(project) {

@@ -78,6 +78,8 @@ export interface Project {
   readonly services: readonly ProjectService[];
   /** The containers of the services that have left the files. */
   readonly orphans: readonly ComposeContainer[];
+  /** The containers of the services whose profiles are not active. */
+  readonly inactive: readonly ComposeContainer[];
   readonly resources: readonly ProjectResource[];
   /** Those of them that have come to differ from the files since the project was last up. */
   readonly changedResources: readonly ProjectResource[];
@@ -192,7 +194,8 @@ export async function readProject(
   const changedResources = resources.filter(({ differing, digest }) =>
     differing.length > 0 && applied?.differences?.includes(digest) === false
   );
-  return { spec, config, services, orphans, resources, changedResources, isApplied };
+  const inactive = others.filter((each) => !orphans.includes(each));
+  return { spec, config, services, orphans, inactive, resources, changedResources, isApplied };
 }
 
 function compare(
@@ -309,6 +312,24 @@ export async function rememberProject(
     differences: resources.flatMap(({ differing, digest }) => differing.length > 0 ? digest : []),
     ended: services.flatMap(({ name, run }) => run === "done" ? name : []),
   });
+}
+
+/**
+ * The services that were active for this check of a schedule, and whose containers run on although their profile no
+ * longer is. Other containers of inactive profiles were started on purpose. Rejects with `StoreError`.
+ */
+export async function trackDeactivated(
+  { services, inactive }: Project,
+  { memory }: ProbeContext,
+): Promise<string[]> {
+  const own = memory?.own<readonly string[]>("active containers");
+  const known = own?.read() ?? [];
+  const left = inactive.filter(({ id, status }) => known.includes(id) && status !== "exited");
+  const active = services.flatMap(({ containers }) => containers);
+  const ids = [...active, ...left].map(({ id }) => id).sort();
+  // A probe that has written is not repeated after a stall.
+  if (ids.join() !== known.join()) await own?.write(ids);
+  return [...new Set(left.map(({ service }) => service))];
 }
 
 function findMemory({ name }: ProjectConfig, { memory }: ProbeContext) {

@@ -22,7 +22,8 @@ export function describeRisks(
       containers.some((each) => each.service === name && each.image.name !== image);
     return [
       ...build ? [`the image that ${name} builds`] : [],
-      ...!build && !image?.includes("$") && MOVING_TAG.test(nameImage(config, name))
+      // A tag is empty until `.env` has its variable.
+      ...!build && !/\$|:$/.test(image ?? "") && MOVING_TAG.test(nameImage(config, name))
         ? [`the image of ${name}, whose tag has no version`]
         : [],
       ...hasData && getsImage && !listOneShots(config).includes(name)

@@ -69,6 +69,7 @@ export function describeEnd(
         { validateOutput: truncateUtf8(words.trim(), VALIDATE_OUTPUT_MAX_BYTES).text },
       ...errorLine && { errorLine },
       ...state === "rolled_back" && { isUndone: true },
+      ...failure.isStillServing && { isStillServing: true },
     };
   });
 }

@@ -105,6 +105,8 @@ export interface ChangeFailure {
   readonly serviceLog?: string | undefined;
   /** As in `CheckResult`. */
   readonly errorLine?: string | undefined;
+  /** As in `CheckResult`. */
+  readonly isStillServing?: boolean;
 }
 
 /** How a change has ended. */
@@ -414,7 +416,7 @@ export class ChangeSteps {
       lasting: this.#lasting,
       isStaged: this.#first.run.retain !== undefined,
     };
-    let end: Pick<ChangeFailure, "state" | "problem" | "fault">;
+    let end: Pick<ChangeFailure, "state" | "problem" | "fault" | "isStillServing">;
     const { hasWorked, verification } = this.#order;
     // A failed check or command may hide a lockout.
     const stopsServices = !hasWorked && error !== undefined && change.record.restarts.length > 0 &&
@@ -430,7 +432,9 @@ export class ChangeSteps {
       run.audit?.after({ event: "action_ended", check: check.name, command: "undo", outcome });
       const { fault, problem } = await findFault({ error, step, change, affected, verification });
       const state = change.record.skipsRollback ? "edited" : problem ? "broken" : "rolled_back";
-      end = { state, fault, problem: problem && redactor.text(problem) };
+      const isStillServing = state === "rolled_back" && step === "restart" &&
+        change.record.restarts.length === 0 && affected.every((it) => it.project && !it.isPartial);
+      end = { state, fault, problem: problem && redactor.text(problem), isStillServing };
     } else {
       const reason = `it is in place, but its service has not started with it: ${cause}`;
       await owed.oweRestart("unstarted", this.#listChangedSubjects(), reason);

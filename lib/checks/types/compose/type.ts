@@ -32,6 +32,7 @@ import {
   type Project,
   readProject,
   rememberProject,
+  trackDeactivated,
   type UnreadProject,
 } from "../../probes/compose/project.ts";
 import { COMPOSE_REPAIR, nameProject, planRepair, readSpec } from "./repair.ts";
@@ -132,7 +133,7 @@ export const COMPOSE: CheckType = defineCheckType({
     const spec = readSpec(given);
     const project = await readStarted(spec, context);
     context.keepSeen?.(project);
-    const outcome = judge(project);
+    const outcome = judge(project, project.config ? await trackDeactivated(project, context) : []);
     // Otherwise its containers have shown that Compose works.
     if (project.config && outcome.status !== "pass") await requireCompose(context);
     return outcome;
@@ -177,7 +178,7 @@ function describeUnread({ spec, missing, directory }: UnreadProject): string {
   return `Compose rejects its files; to see why, run: ${formatConfigCommand(spec)} --quiet`;
 }
 
-function judge(project: Project | UnreadProject): ProbeOutcome {
+function judge(project: Project | UnreadProject, deactivated: readonly string[]): ProbeOutcome {
   const { spec } = project;
   const describe = (clauses: readonly string[]) => `${nameProject(spec)}: ${clauses.join("; ")}`;
   if (project.config === undefined) {
@@ -189,7 +190,13 @@ function judge(project: Project | UnreadProject): ProbeOutcome {
     ? listFaults(project)
     : listRunning(project).map((name) => `${name} runs, expected stopped`);
   if (faults.length > 0) return { status: "fail", reason: describe(faults) };
-  const doubts = [...listUnknownProfiles(project), ...spec.mayRun ? listDoubts(project) : []];
+  const doubts = [
+    ...listUnknownProfiles(project),
+    ...spec.mayRun ? listDoubts(project) : [],
+    ...deactivated.map((name) =>
+      `${name} still runs, although its profile is no longer active; stop it`
+    ),
+  ];
   if (doubts.length === 0) return { status: "pass" };
   return { status: "warning", noAction: true, reason: describe(doubts) };
 }
