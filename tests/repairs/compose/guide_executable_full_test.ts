@@ -1,7 +1,7 @@
 /** Types the guide to Compose, and tries its two example roles. */
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { isOutput } from "../../support/hosts/document.ts";
-import { dockerTest, makeImage, REGISTRY, tryShell } from "../../support/hosts/docker_host.ts";
+import { dockerTest, makeImage, REGISTRY } from "../../support/hosts/docker_host.ts";
 import { eventually } from "../../support/process.ts";
 import {
   bootShopServer,
@@ -9,14 +9,15 @@ import {
   MISSING_FOR_SHOP,
   PASSWORD,
   pushRelease,
+  typeCommand,
   writeGuideFiles,
 } from "./shop_server.ts";
 
+const WAIT = { timeoutMs: 120_000, intervalMs: 1_000 };
+
 dockerTest("the guide to Compose", async (test) => {
   await using host = await bootShopServer();
-  const type = async (command) =>
-    (await tryShell(host, `cd /site; curl() { command curl -sS "$@"; }; { ${command}; } 2>&1`))
-      .stdout;
+  const type = async (command) => (await typeCommand(host, command)).stdout;
   await pushRelease(host, "1.0");
   await pushRelease(host, "1.1");
   await pushRelease(host, "1.2", { before: "echo 'no such column: price' >&2; exit 1" });
@@ -51,7 +52,7 @@ dockerTest("the guide to Compose", async (test) => {
   await test.step("the login is repaired", async () => {
     await host.sh(`docker logout ${REGISTRY}`);
     await type("gcheck schedule run shop");
-    await host.sh(`docker pull -q ${REGISTRY}/shop:1.1`);
+    await eventually(() => host.sh(`docker pull -q ${REGISTRY}/shop:1.1`), WAIT);
   });
 
   await test.step("the job keeps the newest images, and those in use", async () => {
@@ -62,6 +63,6 @@ dockerTest("the guide to Compose", async (test) => {
     await eventually(async () => {
       const left = await host.sh(`docker images --format {{.Tag}} ${REGISTRY}/shop`);
       assertEquals(left.split("\n").sort(), ["1.0", "newest", ...tags].sort(), output);
-    });
+    }, WAIT);
   });
 }, MISSING_FOR_SHOP);

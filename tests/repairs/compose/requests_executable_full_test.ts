@@ -1,7 +1,13 @@
 /** Releases on the server of the guide, while it gets 20 requests a second. One in ten takes two seconds. */
 import { assertEquals, assertGreater } from "@std/assert";
-import { dockerTest, tryShell, writeFile } from "../../support/hosts/docker_host.ts";
-import { bootShopServer, MISSING_FOR_SHOP, pushRelease, writeGuideFiles } from "./shop_server.ts";
+import { dockerTest, writeFile } from "../../support/hosts/docker_host.ts";
+import {
+  bootShopServer,
+  MISSING_FOR_SHOP,
+  pushRelease,
+  typeCommand,
+  writeGuideFiles,
+} from "./shop_server.ts";
 
 /** Prints the status and the duration of each request, until `/stop` exists. It repeats none. */
 const CLIENT = `
@@ -43,15 +49,19 @@ dockerTest("a release on one server loses no request", async (test) => {
   await pushRelease(host, "typo", { migration: "sleep 2; echo syntax error >&2; exit 1" });
   await pushRelease(host, "stuck", { before: "trap 'exit 0' TERM; sleep 999 & wait" });
   await writeGuideFiles(host);
-  await host.sh(`${writeFile("/client.py", CLIENT)} cd /site
+  const first = await typeCommand(
+    host,
+    `${writeFile("/client.py", CLIENT)}
     for name in db registry; do gcheck secret set $name -target role=web <$name.txt; done
-    gcheck ${deploy("first")} -yes >&2`);
+    gcheck ${deploy("first")} -yes`,
+  );
+  assertEquals(first.code, 0, first.stdout);
   for (const [name, [command, code, tag]] of Object.entries(RELEASES)) {
     await test.step(name, async (step) => {
-      const done = await tryShell(
+      const done = await typeCommand(
         host,
-        `rm -f /stop; python3 /client.py >/answers & cd /site; sleep 2
-        gcheck ${command} -yes 2>&1; code=$?; sleep 2; touch /stop; wait; exit $code`,
+        `rm -f /stop; python3 /client.py >/answers & sleep 2
+        gcheck ${command} -yes; code=$?; sleep 2; touch /stop; wait; exit $code`,
       );
       const answers = (await host.sh("cat /answers")).split("\n").map((it) => it.split(" "));
       const lost = answers.filter(([status]) => status !== "200");

@@ -14,7 +14,7 @@ import {
   startRegistry,
   writeFile,
 } from "../../support/hosts/docker_host.ts";
-import { runCommand } from "../../support/process.ts";
+import { type CommandResult, runCommand } from "../../support/process.ts";
 import { PROJECT } from "../../support/programs.ts";
 
 const CADDY = (await runCommand({ program: "sh", args: ["-c", "command -v caddy"] })).stdout.trim();
@@ -78,6 +78,12 @@ export async function pushRelease(host: Container, tag, { before = "", migration
     ${writeFile("www/cgi-bin/slow", "#!/bin/sh\nsleep 2; printf 'Status: 200\\r\\n\\r\\nslow'")}
     chmod +x bin/migrate www/cgi-bin/slow
     ${publishImage(`${REGISTRY}/shop:${tag}`, { page: `shop ${tag}`, before: serve })}`);
+}
+
+/** Runs a script in `/site`, which may fail and take minutes. Its `stdout` has its errors too. */
+export function typeCommand(host: Container, script: string): Promise<CommandResult> {
+  const args = ["-c", `exec 2>&1; cd /site; curl() { command curl -sS "$@"; }\n${script}`];
+  return runCommand(host.inside({ program: "/bin/sh", args }), { timeoutMs: 600_000 });
 }
 
 /** Writes the files that the guide shows. */
