@@ -36,9 +36,9 @@ const deploy = (tag) => `deploy shop.yaml -target role=web -stage-delay 5s -var 
 const RELEASES = {
   "a good release": [deploy("good"), 0, "good"],
   "a slow migration": [deploy("slow"), 0, "slow"],
-  "a failing migration": [deploy("typo"), 1, "slow"],
-  "a release that never gets healthy": [deploy("stuck"), 1, "slow"],
   "a rollback": ["rollback shop -stage-delay 5s", 0, "good"],
+  "a failing migration": [deploy("typo"), 1, "good"],
+  "a release that never gets healthy": [deploy("stuck"), 1, "good"],
 };
 
 dockerTest("a release on one server loses no request", async (test) => {
