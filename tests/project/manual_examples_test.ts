@@ -49,6 +49,7 @@ const VARIABLES = {
   user: "app",
   name: "shop",
   version: "1.0.0",
+  tag: "1.0",
   url: "https://a",
   sha256: "0",
 };

@@ -2,7 +2,8 @@
  * Finds the variables that a deployment changes. Those of the old version are stored with it.
  * @module
  */
-import { diffVariables, type VariableValue } from "../../model/variable_values.ts";
+import type { VariableValue } from "../../model/variable_values.ts";
+import { diffVariables } from "../../model/views/variable_changes.ts";
 import type { VariableChangeRecord } from "../../model/views/records/plan_records.ts";
 import { readStoredVariables, VERSIONS } from "../../operations/deployments/versions.ts";
 import type { CommandContext } from "../commands/context.ts";

@@ -5,6 +5,7 @@
  */
 import { findChangeGroups } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
+import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 import { followingAction } from "../../checks/repairs/traits.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
 import { plural } from "../../model/views/text/counts.ts";
@@ -91,7 +92,7 @@ export class MemberLines {
 function describeRestart(checks: readonly Check[], changes: readonly PlanStep[]): string {
   const subscriptions = findChangeGroups(checks).flatMap(({ services }) => [...services]);
   const isProject = (name: string) =>
-    checks.some((it) => it.name === name && it.type === "compose");
+    checks.some((it) => it.name === name && findServiceTraits(it)?.project);
   const verbs = new Set(
     changes.filter(({ restarts }) => restarts.length > 0).flatMap(({ check }) => {
       const subscribed = subscriptions.flatMap(([service, verbs]): string[] =>

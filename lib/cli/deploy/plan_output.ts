@@ -28,7 +28,7 @@ import { describeWatch, planWatch } from "./watch_times.ts";
 import { timeText } from "../../model/views/text/times.ts";
 import { foldLines, splitDifference } from "./script_lines.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
-import { describeVariableChange } from "../../model/variable_values.ts";
+import { describeVariableChange } from "../../model/views/variable_changes.ts";
 import type { Author } from "../../model/sender.ts";
 import type { SecretChange } from "../commands/secrets/secret_plan.ts";
 

@@ -18,7 +18,7 @@ import type {
   DeploymentRecord,
   DeploymentScheduleRecord,
 } from "../../model/views/records/deployment_records.ts";
-import { VARIABLE_CHANGES } from "../../model/variable_values.ts";
+import { VARIABLE_CHANGES } from "../../model/views/variable_changes.ts";
 import { STAGE } from "./record.ts";
 import { DEPLOYMENT_REMARKS } from "./recovery.ts";
 

@@ -24,7 +24,7 @@ import { NAMED_VERSIONS, type NamedVersion } from "../../model/secret_versions.t
 import { AUTHOR, type Author } from "../../model/sender.ts";
 import { ENTRY_NAME } from "../../gossip/replication/entry.ts";
 import type { DeploymentStageRecord } from "../../model/views/records/deployment_records.ts";
-import { VARIABLE_CHANGES } from "../../model/variable_values.ts";
+import { VARIABLE_CHANGES } from "../../model/views/variable_changes.ts";
 import type { VariableChangeRecord } from "../../model/views/records/plan_records.ts";
 import { COMMIT_END, type CommitEnd } from "./commit_end.ts";
 import { ROLLBACK_END, type RollbackEnd } from "./recovery.ts";

@@ -11,7 +11,7 @@ import type {
 } from "../../../model/views/records/deployment_records.ts";
 import { paint, type Style, table, type TextOptions } from "../../../model/views/text/table.ts";
 import { ageText, lengthText, timeText } from "../../../model/views/text/times.ts";
-import { describeVariableChange } from "../../../model/variable_values.ts";
+import { describeVariableChange } from "../../../model/views/variable_changes.ts";
 import { printOutput } from "../../output.ts";
 import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
