@@ -21,7 +21,7 @@ import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { writerOf } from "../commands/entries.ts";
 import type { Plan, Stored } from "../commands/schedules/schedule_plan.ts";
-import type { FileComparison } from "./file_comparison.ts";
+import type { PlannedVariables } from "./changed_variables.ts";
 import type { DeploymentSession } from "./session.ts";
 import { type Deployment, VERSIONS_STORED } from "../../operations/deployments/record.ts";
 
@@ -39,7 +39,10 @@ export function findKey({ name, current }: Stored, definition: Definition): stri
  */
 export async function storeVersions(
   { context, signer, deployment }: DeploymentSession,
-  { plans, variables }: Pick<FileComparison, "variables"> & { readonly plans: readonly Plan[] },
+  { plans, variables }: {
+    readonly plans: readonly Plan[];
+    readonly variables: ReadonlyMap<string, PlannedVariables>;
+  },
   last: Deployment | undefined,
 ): Promise<void> {
   for (const [index, { name, versions, next }] of plans.entries()) {
