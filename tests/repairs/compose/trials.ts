@@ -304,7 +304,9 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
   },
 
   async "a hash that up does not change only warns"(project) {
-    await project.write(shop("shop:1"));
+    // The member has the right hashes of the files of other trials.
+    const more = { unseen: { image: "shop:1" } };
+    await project.write(shop("shop:1", { more }));
     const script = '#!/bin/sh\ncase $* in *--hash*) /bin/docker "$@" | sed s/$/0/; exit; esac\n' +
       'exec /bin/docker "$@"';
     await project.host.sh(
@@ -312,7 +314,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     );
     try {
       await project.expect(/^warning: .*db has another hash/, REPAIR);
-      assertMatch((await project.release(shop("shop:2"))).file, /^repaired/);
+      assertMatch((await project.release(shop("shop:2", { more }))).file, /^repaired/);
       const web = await project.starts("web", "migrate");
       await project.expect(/^warning/, REPAIR);
       assertEquals(await project.starts("web", "migrate"), web);

@@ -4,8 +4,9 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import { BoundedMap } from "../../../base/bounded_map.ts";
 import type { ProbeContext } from "../../probe_context.ts";
-import { nonBlankLines } from "../programs.ts";
+import { nonBlankLines, type ProgramOutput } from "../programs.ts";
 import type { ComposeContainer } from "./containers.ts";
 import { parseOutput, runDocker } from "../docker/client.ts";
 import { findFolder, listVariableFiles, type ProjectSpec, selectProject } from "./spec.ts";
@@ -176,7 +177,7 @@ export async function hashServices(
   const stdin = JSON.stringify({ ...config, services: Object.fromEntries(services) })
     .replace(NOT_YAML, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
   const args = ["compose", "--file=-", "--profile=*", "config", "--no-normalize", "--hash=*"];
-  const readBack = await runDocker(args, context, { stdin });
+  const readBack = await hashOnce(stdin, containers, () => runDocker(args, context, { stdin }));
   const isReadBack = readBack.code === 0;
   const output = isReadBack ? readBack : await runConfig(spec, ["--hash=*"], context, draft);
   const raw = isReadBack ? config : await readConfig(spec, context, { draft, isRaw: true });
@@ -191,6 +192,26 @@ export async function hashServices(
       return [[name, { hash, isExact }]];
     }),
   );
+}
+
+/** By the digest of a configuration: the lines `SERVICE HASH` that Compose has printed for it. */
+const KNOWN_HASHES = new BoundedMap<string, string>({ max: 64 });
+
+/** Spares the call of Compose if its earlier answer for this configuration has the hashes of the containers. */
+async function hashOnce(
+  text: string,
+  containers: readonly ComposeContainer[],
+  ask: () => Promise<ProgramOutput>,
+): Promise<ProgramOutput> {
+  const key = digestConfig(text);
+  const stdout = KNOWN_HASHES.get(key) ?? "";
+  const known = new Map(nonBlankLines(stdout).map((line) => line.split(" ") as [string, string]));
+  const isConfirmed = ({ service, hash }: ComposeContainer) =>
+    (known.get(service) ?? hash) === hash;
+  if (known.size > 0 && containers.every(isConfirmed)) return { code: 0, stdout, stderr: "" };
+  const output = await ask();
+  if (output.code === 0) KNOWN_HASHES.set(key, output.stdout);
+  return output;
 }
 
 /** Rewrites the values that Compose prints in a form that it refuses to read. */

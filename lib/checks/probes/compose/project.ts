@@ -110,7 +110,7 @@ interface AppliedProject {
   readonly ended?: readonly string[];
 }
 
-/** Reads a project. If nothing is amiss, that takes four calls of `docker`. Rejects with `HostError`. */
+/** Reads a project. If nothing is amiss, that takes four calls of `docker`, and then three. Rejects with `HostError`. */
 export async function readProject(
   spec: ProjectSpec,
   context: ProbeContext,

@@ -29,8 +29,10 @@ export HOME COMPOSE_IGNORE_ORPHANS=1 COMPOSE_REMOVE_ORPHANS=0`;
 
 /** A connection to Docker's socket would start a Docker that somebody has stopped. Even `compose config` connects. */
 const REQUIRE_STARTED = `
-if [ -d /run/systemd/system ] && systemctl -q is-active docker.socket; then
-  case $(systemctl is-active docker.service) in inactive | failed | deactivating) exit ${STOPPED} ;; esac
+if [ -d /run/systemd/system ]; then
+  case $(systemctl is-active docker.socket docker.service) in
+  active?inactive | active?failed | active?deactivating) exit ${STOPPED} ;;
+  esac
 fi`;
 
 /** Replaces the pipe 6 by a file in memory, which has no name by the time that it gets the content. */
