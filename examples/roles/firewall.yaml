@@ -113,7 +113,7 @@ firewall follows Docker:
   action: systemctl enable --now gossipcheck-firewall-docker
   depends_on: [firewall is in force, firewall has a unit for Docker]
 
-# Up to gossipcheck 0.7.0, this role wrote its rules to /etc/nftables.conf. The unit nftables is not
+# A copy of this role's rules in /etc/nftables.conf would be loaded at boot. The unit nftables is not
 # stopped, because that would flush the rules of other programs.
 firewall has no outdated copy:
   type: command

@@ -3,7 +3,7 @@
  *
  * Invariants:
  * - Code decides by the class, the `code` or the `kind` of an error, not by its message. The exceptions are
- *   errors that have no usable code: those of Deno, SQLite and older daemons.
+ *   errors that have no usable code: those of Deno and SQLite.
  * - A message is one line: what failed, the value, what was expected, what to do.
  * - Scripts rely on the exit codes, so their meanings must not change.
  * @module
@@ -323,12 +323,6 @@ export class WireError extends GossipcheckError {
     this.reason = reason;
   }
 }
-
-/**
- * The prefix of the refusal of an unsigned change. Older releases of `gcheck` recognize these words to add
- * their advice, so they must not change.
- */
-export const NOT_SIGNED_BY = "it is not signed by";
 
 /** Resolves with `undefined` if `answer` rejects with `HostError`. */
 export async function ignoreHostError<T>(answer: Promise<T>): Promise<T | undefined> {

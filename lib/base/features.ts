@@ -11,7 +11,8 @@
  * - the map `RENEWALS` (`operations/schedules/release_marks.ts`), and the empty list `older` that a mark is written
  *   with. Stored marks must still decode;
  * - the texts in `checks/repairs/copy_script.ts`, by which 0.13.0 recognizes a copy. Send their short form instead,
- *   and keep their digests, which allowlists and stored batches have.
+ *   and keep their digests, which allowlists and stored batches have;
+ * - the fields `allKinds`, `takesArchive` and `takesMore` of requests and replies, which are always true and never read.
  * @module
  */
 

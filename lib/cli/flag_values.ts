@@ -149,10 +149,7 @@ export const FAILURE_LIMIT: ValueKind<FailureLimit> = {
   },
 };
 
-/**
- * The roll-out options for the flags. Optional fields are set only if needed, since older daemons lack
- * them.
- */
+/** The roll-out options for the flags. */
 export function rolloutOptions(
   sizes: readonly Amount[],
   limit: FailureLimit,

@@ -4,7 +4,6 @@
  */
 import type { PeerView } from "../gossip/batches/types.ts";
 import type { Absence } from "../gossip/replication/catch_up.ts";
-import { decodeMeta } from "../gossip/swim/meta.ts";
 import type { KnownMembers } from "./journal/known_members.ts";
 
 /** The members before a start. */
@@ -28,23 +27,17 @@ export interface MembersBeforeOptions {
 /** Reads the members before a start. */
 export function membersBefore(options: MembersBeforeOptions): MembersBefore {
   const { known, peers, holdsEntries, excludes, onCurrent } = options;
-  const metas = new Map(known?.former().map(({ name, meta }) => [name, meta]));
+  const wereKnown = new Set(known?.former().map(({ name }) => name));
   const wereUp = new Set(known?.lastAliveNames());
   return {
-    wasKnown: (name) => metas.has(name),
+    wasKnown: (name) => wereKnown.has(name),
     countAwaited: () =>
       [...wereUp].filter((name) => {
         const peer = peers.peer(name);
         if (peer === undefined || !holdsEntries(name)) return false;
         return peer.state !== "alive" || excludes(name);
       }).length,
-    hasOutlived: (name) => metas.has(name) && !wereUp.has(name),
-    isPresumedCurrent: (name) => {
-      const meta = metas.get(name);
-      // A member that still has the same session has been running all the time.
-      return metas.size === 0 ||
-        (meta !== undefined && decodeMeta(meta).presence?.session === peers.peer(name)?.session);
-    },
+    hasOutlived: (name) => wereKnown.has(name) && !wereUp.has(name),
     end: () => {
       known?.caughtUp();
       onCurrent();

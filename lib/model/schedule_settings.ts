@@ -1,7 +1,6 @@
 /**
  * The table of a schedule's settings. Everything else is derived from it: the stored form, the replies of the
- * API, the diff between two versions, `show`, `export`, JSON, roll-outs, and the test whether older members
- * support them.
+ * API, the diff between two versions, `show`, `export`, JSON and roll-outs.
  * @module
  */
 import { formatDuration } from "../base/duration.ts";

@@ -153,7 +153,7 @@ export class Shortcut implements Disposable {
 
   #mayProbe(check: Check): boolean {
     const { schedule, mode } = this.#run;
-    // The outcome of a scheduled check also depends on the release that sent it.
+    // A schedule takes the shortcut only by its witnesses.
     if (schedule !== undefined) return false;
     if (!hasDeclaredInputs(check) && !findType(check)?.isLookup?.(check.fields)) return false;
     if (!isSelfContained(check) || hasFileTemplate(check)) return false;

@@ -36,9 +36,7 @@ export function packTemplate(template: FileTemplate): FieldValue {
   return { template: encodeTemplate(template) };
 }
 
-/**
- * As `packTemplate`, for a large text that members fetch as an artifact. Earlier releases refuse this form.
- */
+/** As `packTemplate`, for a large text that members fetch as an artifact. */
 export function packSpreadTemplate(
   { text: _, ...rest }: FileTemplate,
   text: ArtifactName,
@@ -46,9 +44,7 @@ export function packSpreadTemplate(
   return { template: encodeTemplate(rest), text };
 }
 
-/**
- * A template with secrets in its variables is wrapped. Stored schedules have this form.
- */
+/** A template with secrets in its variables is wrapped. Stored schedules have this form. */
 function encodeTemplate(template: Omit<FileTemplate, "text">): string {
   const isWrapped = listTemplateReferences(template).length > 0;
   return encodeUtf8(JSON.stringify(isWrapped ? { withSecrets: template } : template)).toBase64();

@@ -1,7 +1,6 @@
 /**
  * Preserves the spelling of numbers such as `0.50` in the variables of a template. They are sent as strings,
- * which keep their digits and which earlier releases render correctly. Separate marks say which strings are
- * numbers.
+ * which keep their digits. Separate marks say which strings are numbers.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";

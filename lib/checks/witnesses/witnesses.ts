@@ -14,7 +14,6 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
-import { needsLookup } from "../../base/paths.ts";
 import type { Check } from "../../model/check.ts";
 import type { Host, HostCall } from "../../base/platform/host.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
@@ -83,8 +82,6 @@ export class Witnesses {
   ): Promise<ProbeOutcome> {
     const declared = type.inputs!(fields);
     if (declared === undefined || !allowsWitness(context)) return await type.probe(fields, context);
-    // The outcome for such a path depends on the release that sent the check (`corrected_reads.ts`).
-    if (needsLookup(String(fields.path))) return await type.probe(fields, context);
     this.#evictUnused();
     const key = digestFields(fields);
     const witness = this.#all.get(key);

@@ -48,7 +48,7 @@ export async function keys(context: ContextOf<"keys">): Promise<number> {
       "interrupted: nothing was changed",
     );
     const reasons = obstacles(operation, before.nodes);
-    // A node of an older release that cannot list its keys cannot carry out the step either.
+    // A node that cannot list its keys cannot carry out the step either.
     const isKnown = before.exitCode === EXIT_CODE.ok;
     if (!isKnown || reasons.size > 0) return refuse(context, before, reasons);
     const absent = context.settings.aliveOnly ? [] : await shutDownMembers(context, before);

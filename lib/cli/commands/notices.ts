@@ -2,8 +2,7 @@
  * Warns in the lists of entries about those that members do not accept.
  * @module
  */
-import { UnreachableError } from "../../base/errors.ts";
-import { describeNotice, type NoticeRecord } from "../../model/views/view/notices.ts";
+import { describeNotice } from "../../model/views/view/notices.ts";
 import { warn } from "../safety_checks.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
@@ -22,19 +21,12 @@ export async function withUnaccepted<T>(
   list: keyof typeof KINDS,
   print: () => Promise<T>,
 ): Promise<T> {
-  const [result, notices] = await Promise.all([print(), readNotices(context)]);
+  const [result, { notices }] = await Promise.all([
+    print(),
+    apiOf(context).ask({ type: "notices" }),
+  ]);
   const own = notices.filter(({ kind = "" }) => KINDS[list].includes(kind));
   const omitted = own.length === 0 ? [] : notices.filter(({ type }) => type === "omitted");
   for (const notice of [...own, ...omitted]) warn(context, describeNotice(notice));
   return result;
-}
-
-/** A daemon of the last release has no notices. */
-async function readNotices(context: CommandContext): Promise<readonly NoticeRecord[]> {
-  try {
-    return (await apiOf(context).ask({ type: "notices" })).notices;
-  } catch (error) {
-    if (error instanceof UnreachableError && error.reason === "version") return [];
-    throw error;
-  }
 }

@@ -66,7 +66,7 @@ export async function uploadArtifacts(
  * are stored once. Raises as `askOrWarn` and `repliesTo` do.
  */
 export async function warnOfSmallCache(context: CommandContext, sizeBytes: number): Promise<void> {
-  const { cacheBytes = Infinity } = await apiOf(context).ask({ type: "offer_pieces", pieces: [] });
+  const { cacheBytes } = await apiOf(context).ask({ type: "offer_pieces", pieces: [] });
   if (sizeBytes <= cacheBytes) return;
   await askOrWarn(context, [
     `${describeExcess(sizeBytes, cacheBytes)}, unless much of the file repeats`,
@@ -85,18 +85,13 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
   const { clock } = context;
   const lacking: typeof chunks = [];
   const totalBytes = chunks.reduce((sum, { size }) => sum + size, 0);
-  let groupBytes = 0;
   for (let at = 0; at < chunks.length; at += OFFERED_MAX) {
     const offered = chunks.slice(at, at + OFFERED_MAX);
-    const { places, takesMore, cacheBytes = Infinity } = await api.ask({
-      type: "offer_pieces",
-      pieces: offered,
-    });
+    const { places, cacheBytes } = await api.ask({ type: "offer_pieces", pieces: offered });
     if (totalBytes > cacheBytes) {
       throw new UnreachableError(describeExcess(totalBytes, cacheBytes), { reason: "lost" });
     }
     lacking.push(...places.flatMap((place) => offered[place] ?? []));
-    if (takesMore) groupBytes = CHUNK_BYTES;
   }
   const neededBytes = lacking.reduce((sum, { size }) => sum + size, 0);
   const startMs = clock.nowMs();
@@ -109,7 +104,7 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
     lines:
       () => [`sending to the daemon: ${amountText(bytes, neededBytes, clock.nowMs() - startMs)}`],
   });
-  const queue = groupChunks(lacking, groupBytes);
+  const queue = groupChunks(lacking);
   const work = async () => {
     const buffer = new Uint8Array(CHUNK_BYTES);
     for (const group of queue) {
@@ -131,12 +126,12 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
   });
 }
 
-/** Groups chunks into requests of at most `maxBytes`. Each request has at least one chunk. */
-function* groupChunks(chunks: readonly ChunkRecord[], maxBytes: number): Generator<ChunkRecord[]> {
+/** Groups chunks into requests of at most `CHUNK_BYTES`. Each request has at least one chunk. */
+function* groupChunks(chunks: readonly ChunkRecord[]): Generator<ChunkRecord[]> {
   let group = [] as ChunkRecord[];
   let bytes = 0;
   for (const chunk of chunks) {
-    if (group.length > 0 && (bytes + chunk.size > maxBytes || group.length === OFFERED_MAX)) {
+    if (group.length > 0 && (bytes + chunk.size > CHUNK_BYTES || group.length === OFFERED_MAX)) {
       yield group;
       [group, bytes] = [[], 0];
     }

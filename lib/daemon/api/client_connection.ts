@@ -143,7 +143,7 @@ export class ClientConnection {
 
   /** Passes each reply to its request, until the connection ends. */
   async #read({ channel, daemon }: DialedConnection): Promise<void> {
-    const frames = new RequestFrames(channel, { isMultiplexed: true });
+    const frames = new RequestFrames(channel);
     this.#frames = frames;
     await daemon.grant;
     for (;;) {

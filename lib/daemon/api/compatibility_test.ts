@@ -5,9 +5,11 @@ import {
   collect,
   Counter,
   hear,
+  hearReply,
   hello,
   MEMBERS,
   say,
+  sayRequest,
   SERVER,
   TestServer,
 } from "../../../tests/support/fakes/api_server.ts";
@@ -17,7 +19,6 @@ import { UnreachableError } from "../../base/errors.ts";
 import { VERSION } from "../../base/version.ts";
 import { Client } from "./client.ts";
 import { decodeReply } from "./codec.ts";
-import { encodeFrame, readFrame } from "./frames.ts";
 import type { Handshake } from "./protocol.ts";
 import { OLDEST_PEER } from "../../base/features.ts";
 
@@ -63,10 +64,15 @@ Deno.test("a daemon that names no release is too old", async () => {
   );
   const stream = (await listener.accept())!;
   await hear(stream);
-  await say(stream, { ...hello(), node: "old" } as Handshake);
-  await hear(stream);
-  await say(stream, { type: "welcome" });
+  await say(stream, { ...hello(), node: "old", release: undefined } as Handshake);
   await asking;
+});
+
+Deno.test("a client that names no release is refused", async () => {
+  await using served = new TestServer();
+  const stream = await served.connect();
+  await say(stream, { ...hello(), release: undefined } as Handshake);
+  assertEquals(await hear(stream), { type: "refused", code: "version" });
 });
 
 Deno.test("a daemon names its version when it refuses a request of a later release", async () => {
@@ -76,8 +82,8 @@ Deno.test("a daemon names its version when it refuses a request of a later relea
   await hear(stream);
   await say(stream, { type: "proof" });
   await hear(stream);
-  await stream.write(encodeFrame(encode({ type: "teleport" })));
-  const reply = decodeReply((await readFrame(stream, { maxBytes: 1024 }))!);
+  await sayRequest(stream, encode({ type: "teleport" }));
+  const reply = (await hearReply(stream))!;
   assertStringIncludes(reply.type === "error" ? reply.message : "", `is version ${VERSION}`);
 });
 

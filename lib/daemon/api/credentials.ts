@@ -17,7 +17,7 @@ import { type Caller, OWNER } from "../../operations/security/tokens/caller.ts";
 import { isTokenProof } from "../../operations/security/tokens/named_token.ts";
 import type { Tokens } from "../../operations/security/tokens/tokens.ts";
 import { utf8Length } from "../../base/utf8.ts";
-import { helloTexts, isProof, proofOf, type SessionSecrets } from "./proof.ts";
+import { isProof, proofOf, type SessionSecrets } from "./proof.ts";
 import { type Handshake, type HandshakeRefusal, TOKEN_PATH_MAX_BYTES } from "./protocol.ts";
 
 /** The token of `-token-group`. */
@@ -61,7 +61,7 @@ export interface Greeting extends Omit<SessionSecrets, "token"> {
   /** The name of the client's token, if it is a named one. */
   readonly name: string | undefined;
   /** The release in the daemon's hello. */
-  readonly release?: string | undefined;
+  readonly release: string;
 }
 
 /** Answers the hello of a client. Returns a refusal if the client names an unknown token. */
@@ -87,8 +87,7 @@ function beginWithNamedToken(
   // Every member has that key, so an ordinary proof would not identify the client. It serves as a challenge
   // instead: a value unique to this connection, which the client must sign with the real token.
   const challenge = proofOf({ prover: "gcheck", ...secrets });
-  const texts = helloTexts(node, tokenName, release);
-  const daemonProof = proofOf({ prover: "daemon", ...secrets, texts });
+  const daemonProof = proofOf({ prover: "daemon", ...secrets, texts: [node, tokenName, release] });
   return {
     fields: { token: tokenName, proof: daemonProof },
     verify: (proof) => isTokenProof(proof, verifier, challenge) ? { caller, secrets } : undefined,
@@ -102,7 +101,7 @@ function beginWithFileTokens(
 ): Authentication {
   if (ownToken === undefined) return { fields: {}, verify: () => ({ caller: OWNER }) };
   const prove = (secrets: SessionSecrets, path: string | undefined) =>
-    proofOf({ prover: "daemon", ...secrets, texts: helloTexts(node, path, release) });
+    proofOf({ prover: "daemon", ...secrets, texts: [node, path, release] });
 
   const ownSecrets = { token: ownToken, clientNonce, daemonNonce };
   const tokenFile = fitsInHello(ownPath) ? ownPath : undefined;

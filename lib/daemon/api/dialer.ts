@@ -25,7 +25,7 @@ import { VERSION } from "../../base/version.ts";
 import { FrameChannel } from "./channel.ts";
 import { decodeHandshake, encodeHandshake } from "./codec.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
-import { helloTexts, isProof, proofOf, type SessionSecrets } from "./proof.ts";
+import { isProof, proofOf, type SessionSecrets } from "./proof.ts";
 import {
   CLIENT_PROTOCOL_NAME,
   CLIENT_PROTOCOL_VERSION,
@@ -155,13 +155,6 @@ export class Dialer {
     cancel();
     cancel = timers.after(Math.max(handshakeTimeoutMs, CLIENT_FRAME_TIMEOUT_MS), giveUp);
     const grant = this.#welcome(stream, secrets).finally(cancel).catch(fail);
-    if (release === undefined) {
-      // Its welcome has the release, which the error should name.
-      const welcomed = await grant;
-      stream.close();
-      this.requireRelease({ node, release: welcomed.release }, OLDEST_PEER);
-      throw this.#notGossipcheckd();
-    }
     return {
       channel: new FrameChannel(stream, { self: "gcheck", secrets }),
       daemon: { node, release, grant },
@@ -250,12 +243,15 @@ export class Dialer {
   async #welcome(
     stream: ByteStream,
     secrets: SessionSecrets | undefined,
-  ): Promise<WelcomedToken & { readonly release: string }> {
+  ): Promise<WelcomedToken> {
     const welcome = await this.#receive(stream);
     if (welcome.type === "refused") throw this.#refused(welcome);
     if (welcome.type !== "welcome") throw this.#notGossipcheckd();
-    const { token, confinedTo } = welcome;
-    return { release: this.#releaseOf(welcome, secrets), token, confinedTo };
+    const { release, proof, token, confinedTo } = welcome;
+    if (secrets && !isProof(proof, { ...secrets, prover: "daemon", texts: [release] })) {
+      throw this.#unauthorised("a message was changed on its way");
+    }
+    return { token, confinedTo };
   }
 
   async #receive(stream: ByteStream): Promise<Handshake> {
@@ -273,6 +269,7 @@ export class Dialer {
     if (hello.version !== CLIENT_PROTOCOL_VERSION) throw this.#otherVersion(hello.version);
     if (hello.node === undefined) throw this.#notGossipcheckd();
     const { node, release } = hello;
+    if (release === undefined) throw this.#tooOld("unknown", OLDEST_PEER);
     const nonces = { clientNonce, daemonNonce: hello.nonce };
     const named = this.#named;
     if (hello.proof === undefined) {
@@ -282,7 +279,7 @@ export class Dialer {
     const { token, proof, about } = this.#offered(hello);
     const secrets = { token, ...nonces };
     if (
-      !isProof(proof, { ...secrets, prover: "daemon", texts: helloTexts(node, about, release) })
+      !isProof(proof, { ...secrets, prover: "daemon", texts: [node, about, release] })
     ) {
       throw this.#refused({ code: "unauthorised" });
     }
@@ -295,22 +292,13 @@ export class Dialer {
     };
   }
 
-  /** The release that the daemon states. If a relay removes it, the only effect is that requests fail. */
-  #releaseOf(
-    { release, proof }: Handshake & { type: "welcome" },
-    secrets?: SessionSecrets,
-  ): string {
-    if (release === undefined) return "unknown";
-    if (secrets && !isProof(proof, { ...secrets, prover: "daemon", texts: [release] })) {
-      throw this.#unauthorised("a message was changed on its way");
-    }
-    return release;
-  }
-
   /** Raises `UnreachableError` if the daemon is older than the release `needed`. */
   requireRelease({ release }: DaemonIdentity, needed: string): void {
-    if (!isOlder(release, needed)) return;
-    throw new UnreachableError(
+    if (isOlder(release, needed)) throw this.#tooOld(release, needed);
+  }
+
+  #tooOld(release: string, needed: string): UnreachableError {
+    return new UnreachableError(
       `the gossipcheckd at ${this.#where} is version ${release}, and this command needs ${needed} ` +
         "or later: upgrade the daemon and restart it",
       { reason: "version" },
@@ -458,8 +446,7 @@ interface Answer {
   readonly answer: Handshake;
   readonly secrets?: SessionSecrets;
   readonly node: string;
-  /** From the hello of a daemon that multiplexes. */
-  readonly release: string | undefined;
+  readonly release: string;
 }
 
 async function send(stream: ByteStream, message: Handshake): Promise<void> {

@@ -53,8 +53,7 @@ export async function* fetchFiles(
   for (const { name } of targeted.filter((peer) => !isAsked(peer))) {
     yield { type: "file_end", node: name, end: { status: "left_out", reason: "it is not alive" } };
   }
-  const { patienceMs, takesArchive } = request;
-  yield* service.puller.pull(asked, { order, patienceMs, takesArchive, signal });
+  yield* service.puller.pull(asked, { order, patienceMs: request.patienceMs, signal });
   if (!signal.aborted) yield { type: "settled" };
 }
 

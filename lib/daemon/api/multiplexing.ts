@@ -22,19 +22,16 @@ export interface RequestFrame {
   readonly payload: Uint8Array;
 }
 
-/** Sends and receives frames with request ids. Without multiplexing, no id is sent and every id is 0. */
+/** Sends and receives frames with request ids. */
 export class RequestFrames {
   readonly #channel: FrameChannel;
-  readonly isMultiplexed: boolean;
 
-  constructor(channel: FrameChannel, options: { readonly isMultiplexed: boolean }) {
+  constructor(channel: FrameChannel) {
     this.#channel = channel;
-    this.isMultiplexed = options.isMultiplexed;
   }
 
   /** Sends a frame; the one before must be sent. Rejects with `StreamError`. */
   send({ id, payload }: RequestFrame): Promise<void> {
-    if (!this.isMultiplexed) return this.#channel.send(payload);
     const bytes = new Uint8Array(ID_BYTES);
     new DataView(bytes.buffer).setUint32(0, id);
     return this.#channel.send(bytes, payload);
@@ -42,12 +39,11 @@ export class RequestFrames {
 
   /** The next frame; undefined at the end of the stream. Rejects as `FrameChannel.receive` does. */
   async receive({ maxBytes }: { maxBytes: number }): Promise<RequestFrame | undefined> {
-    const idBytes = this.isMultiplexed ? ID_BYTES : 0;
-    const bytes = await this.#channel.receive({ maxBytes: maxBytes + idBytes });
+    const bytes = await this.#channel.receive({ maxBytes: maxBytes + ID_BYTES });
     if (bytes === undefined) return undefined;
-    if (bytes.length < idBytes) throw new WireError("truncated", "a frame has no request id");
-    const id = this.isMultiplexed ? new DataView(bytes.buffer, bytes.byteOffset).getUint32(0) : 0;
-    return { id, payload: bytes.subarray(idBytes) };
+    if (bytes.length < ID_BYTES) throw new WireError("truncated", "a frame has no request id");
+    const id = new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
+    return { id, payload: bytes.subarray(ID_BYTES) };
   }
 }
 

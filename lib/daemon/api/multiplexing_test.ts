@@ -3,11 +3,7 @@ import {
   answerDone,
   collect,
   Counter,
-  hear,
-  hello,
   MEMBERS,
-  say,
-  sayRequest,
   SERVER,
   TestServer,
 } from "../../../tests/support/fakes/api_server.ts";
@@ -22,8 +18,6 @@ import {
   CLIENT_WAITING_REQUESTS_MAX,
 } from "../../base/limits.ts";
 import { Client, REUSE_MS } from "./client.ts";
-import { decodeReply } from "./codec.ts";
-import { readFrame } from "./frames.ts";
 import { PARALLEL_REQUESTS_MAX } from "./multiplexing.ts";
 import type { Reply, Request } from "./protocol.ts";
 
@@ -146,18 +140,6 @@ Deno.test("a slow reader slows the daemon down", async () => {
   await settle();
   assert(made < 200, `${made} replies were made`);
   await replies.return();
-});
-
-Deno.test("a client that names no release gets one request, without an id", async () => {
-  await using served = new TestServer();
-  const stream = await served.connect();
-  await say(stream, hello());
-  assertEquals((await hear(stream) as { release?: string }).release, undefined);
-  await say(stream, { type: "proof" });
-  await hear(stream);
-  await sayRequest(stream, MEMBERS);
-  assertEquals([decodeReply((await readFrame(stream, { maxBytes: 1024 }))!)], DONE);
-  assertEquals(await readFrame(stream, { maxBytes: 1024 }), undefined);
 });
 
 Deno.test("a request above the bound learns when it is queued, and when its turn comes", async () => {

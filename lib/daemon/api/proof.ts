@@ -24,20 +24,8 @@ export type ClientEnd = "gcheck" | "daemon";
 export interface ProofInput extends SessionSecrets {
   /** The end that proves. */
   readonly prover: ClientEnd;
-  /** The other texts of the prover's message, in order. */
+  /** The other texts of the prover's message. For a hello: the node, the token's name or path, and the release. */
   readonly texts?: readonly (string | undefined)[];
-}
-
-/**
- * The texts of a daemon's hello that its proof covers. `about` is the name of the token, or the path
- * of its file; `release` is stated only to a client that multiplexes.
- */
-export function helloTexts(
-  node: string,
-  about: string | undefined,
-  release: string | undefined,
-): (string | undefined)[] {
-  return release === undefined ? [node, about] : [node, about, release];
 }
 
 /** A proof, 32 bytes long. */

@@ -11,8 +11,7 @@
  *                                     <-    welcome or refused, reply, reply, …
  *
  * `requests.ts` defines the requests and their replies, and `multiplexing.ts` how they share the
- * connection. Unless both hellos state a release, the client waits for `welcome`, and the connection
- * carries one request.
+ * connection.
  *
  * A proof is an HMAC of both nonces and of the hello, with the token as its key: the token never
  * crosses the socket, and both ends are authenticated. Every request and reply carries an HMAC
@@ -67,10 +66,7 @@ export type Handshake =
     readonly tokenFile?: string;
     /** The name of the client's named token. A daemon repeats it. */
     readonly token?: string;
-    /**
-     * The sender's release, by which it offers to multiplex. A daemon
-     * states it only if the client has, and its proof then covers it.
-     */
+    /** The sender's release. A daemon's proof covers it. An end that states none is too old. */
     readonly release?: string;
     /** Only from a daemon with `-token-group`: the file of the group's token, and its proof of that. */
     readonly group?: GroupProof;

@@ -22,7 +22,6 @@ import type { GossipEvent } from "../../gossip/batches/types.ts";
 import type { Deployments } from "../../operations/deployments/deployments.ts";
 import { briefStatus } from "../../monitoring/collectors/brief_status.ts";
 import type { ReceiverTest } from "../../monitoring/alerts/notifier.ts";
-import { chooseCollection, SILENCES } from "../../monitoring/silences/entry.ts";
 import type { Silences } from "../../monitoring/silences/silences.ts";
 import type { GatheredFiles } from "../../monitoring/collectors/replaced_files.ts";
 import type { FleetView, HistoryQuery } from "../../model/views/fleet_model.ts";
@@ -187,9 +186,9 @@ export class RequestHandler implements ClientService {
         this.#options.artifacts,
         async (artifacts) => [...listPages(await artifacts.list({ list: root }, signal)), SETTLED],
       ),
-    content_copies: ({ root }, signal) =>
+    content_copies: ({ root }) =>
       withArtifacts(this.#options.artifacts, async (artifacts) => (
-        { type: "content_copies", ...await artifacts.findCopies(root, signal) } as const
+        { type: "content_copies", ...await artifacts.findCopies(root) } as const
       )),
     fetch: (request, signal, caller) => {
       const order = withSender(request.order, caller);
@@ -205,11 +204,9 @@ export class RequestHandler implements ClientService {
       const stored = scheduleEntries(request, listed, entries, caller);
       return [...this.#scheduleReplies(listed), ...stored, SETTLED];
     },
-    status: async ({ allKinds, target, brief, name }) => {
+    status: async ({ target, brief, name }) => {
       const { fleet } = this.#options;
-      const silences = this.#silences(allKinds).filter(({ silence }) =>
-        !this.#areRetired(silence.nodes)
-      );
+      const silences = this.#silences().filter(({ silence }) => !this.#areRetired(silence.nodes));
       const gaps = this.#options.secrets.survey.findGaps(target);
       const notices = this.#options.gatherNotices?.(target);
       const found = await fleet.detailed(await fleet.status(target));
@@ -242,7 +239,7 @@ export class RequestHandler implements ClientService {
     availability: async (query) => {
       return { type: "availability", ...await this.#options.fleet.availability(query) };
     },
-    silences: ({ allKinds }) => [...this.#silences(allKinds), SETTLED],
+    silences: () => [...this.#silences(), SETTLED],
     notify_test: async ({ name }) => {
       const { alerts } = this.#options;
       const warnings = alerts.listWarnings?.();
@@ -449,10 +446,8 @@ export class RequestHandler implements ClientService {
     return nodes.length > 0 && nodes.every((node) => forgotten.includes(node));
   }
 
-  #silences(allKinds = false): ReplyOf<"silence">[] {
-    return this.#options.alerts.silences.list()
-      .filter((silence) => allKinds || chooseCollection(silence) === SILENCES)
-      .map((silence) => ({ type: "silence", silence }));
+  #silences(): ReplyOf<"silence">[] {
+    return this.#options.alerts.silences.list().map((silence) => ({ type: "silence", silence }));
   }
 
   #scheduleReplies(schedules: readonly ScheduleInfo[]): ReplyOf<"schedule">[] {

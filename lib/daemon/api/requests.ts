@@ -195,7 +195,7 @@ export const REQUESTS = {
     role: "admin",
     fields: {
       piece: bytes({ max: CHUNK_BYTES }),
-      /** Further chunks, if the reply `lacking_pieces` had `takesMore`. */
+      /** Further chunks. */
       more: optional(list(bytes({ max: CHUNK_BYTES }), OFFERED_MAX)),
     },
     last: "done",
@@ -229,7 +229,7 @@ export const REQUESTS = {
       aliveOnly: optional(boolean),
       /** A member that does not answer for this many milliseconds is unreached. */
       patienceMs: count(),
-      /** Whether the client accepts a folder or the matches of a pattern as an archive. */
+      /** Always true. Without it, a daemon of 0.13.0 fetches no folder or pattern. */
       takesArchive: optional(boolean),
     },
     replies: ["accepted", "file_part", "file_end"],
@@ -275,7 +275,7 @@ export const REQUESTS = {
     fields: {
       /** Absent for all members. */
       target: optional(TARGET),
-      /** Returns the silences of all kinds, and not only plain ones. */
+      /** Always true. Without it, a daemon of 0.13.0 returns only plain silences. */
       allKinds: optional(boolean),
       /** Whether passing members may be counted instead of listed. */
       brief: optional(boolean),
@@ -332,7 +332,7 @@ export const REQUESTS = {
   silences: request({
     role: "view",
     fields: {
-      /** Returns the silences of all kinds, and not only plain ones. */
+      /** As for `status`. */
       allKinds: optional(boolean),
     },
     replies: ["silence"],
@@ -528,10 +528,10 @@ export const REPLIES = {
   lacking_pieces: {
     /** Their positions in the offer, from 0. */
     places: list(count(OFFERED_MAX), OFFERED_MAX),
-    /** Whether `put_piece` may have `more`. */
+    /** Always true. Without it, a client of 0.13.0 sends one chunk in each request. */
     takesMore: optional(boolean),
     /** The maximum size of the daemon's artifact cache. */
-    cacheBytes: optional(count()),
+    cacheBytes: count(),
   },
   /** The members that have started to download an artifact. */
   pulls: {
@@ -703,7 +703,7 @@ export const REPLIES = {
     /** In Unix milliseconds. */
     expiresAtMs: count(8.64e15),
     /** Where a program on the member reaches the web UI, which `url` may not say. */
-    listens: optional(record({ host: text({ max: 255 }), port: count(65_535), tls: boolean })),
+    listens: record({ host: text({ max: 255 }), port: count(65_535), tls: boolean }),
   },
   /** The cluster and the client, as the daemon knows them. */
   identity: {

@@ -81,13 +81,12 @@ export class ServedConnection {
     const first = closeAfter(stream, CLIENT_FRAME_TIMEOUT_MS, timers);
     this.#idle = first;
     try {
-      for (let count = 0;; count++) {
+      for (;;) {
         const frame = await frames.receive({ maxBytes: CLIENT_REQUEST_MAX_BYTES });
         first.check();
-        if (frame === undefined || (count > 0 && !frames.isMultiplexed)) return;
-        if (frames.isMultiplexed && frame.payload.length === 0) {
-          this.#running.get(frame.id)?.cancellation.abort();
-        } else await this.#start(frame);
+        if (frame === undefined) return;
+        if (frame.payload.length === 0) this.#running.get(frame.id)?.cancellation.abort();
+        else await this.#start(frame);
       }
     } catch (error) {
       if (!(this.#isClosed && error instanceof StreamError)) throw error;
@@ -156,11 +155,10 @@ export class ServedConnection {
   }
 
   #end(id: number): void {
-    const { frames, onIdle, stream, timers } = this.#options;
+    const { onIdle, stream, timers } = this.#options;
     this.#running.get(id)?.cancellation.abort();
     this.#running.delete(id);
     this.#onRequestEnded();
-    if (!frames.isMultiplexed) this.close();
     if (this.#isClosed || this.#running.size > 0) return;
     onIdle();
     this.#idle = closeAfter(stream, CLIENT_FRAME_TIMEOUT_MS, timers);

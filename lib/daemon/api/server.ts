@@ -217,11 +217,10 @@ export class ClientServer {
     ) throw new WireError("unexpected", "a client's first message is not gcheck's hello");
     this.#limit.markActive(stream);
     if (hello.version !== CLIENT_PROTOCOL_VERSION) this.#logVersion(stream, hello.version);
+    else if (hello.release === undefined) return await refuse(stream, "version");
     const nonces = { clientNonce: hello.nonce, daemonNonce: random.bytes(NONCE_BYTES) };
-    const isMultiplexed = hello.release !== undefined;
-    const own = { node, release: isMultiplexed ? release : undefined };
     const authentication = beginAuthentication(
-      { ...own, name: hello.token, ...nonces },
+      { node, release, name: hello.token, ...nonces },
       this.#options,
     );
     if (typeof authentication === "string") {
@@ -232,7 +231,8 @@ export class ClientServer {
       protocol: CLIENT_PROTOCOL_NAME,
       version: CLIENT_PROTOCOL_VERSION,
       nonce: nonces.daemonNonce,
-      ...own,
+      node,
+      release,
       ...authentication.fields,
     });
     const answer = await receive(stream, deadline);
@@ -249,7 +249,7 @@ export class ClientServer {
     const confinedTo = confinementOf(caller);
     await send(stream, { type: "welcome", release, token: caller.token, confinedTo, proof });
     const channel = new FrameChannel(stream, { self: "daemon", secrets });
-    return { caller, frames: new RequestFrames(channel, { isMultiplexed }) };
+    return { caller, frames: new RequestFrames(channel) };
   }
 
   /** Refuses a client for its token, whose name it may have stated. */

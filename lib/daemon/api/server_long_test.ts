@@ -4,6 +4,7 @@ import {
   answerDone,
   collect,
   hear,
+  hearReply,
   hello,
   MEMBERS,
   say,
@@ -25,8 +26,8 @@ import {
 } from "../../base/limits.ts";
 import type { ByteStream } from "../../base/platform/runtime.ts";
 import { VERSION } from "../../base/version.ts";
-import { decodeReply, encodeReply } from "./codec.ts";
-import { encodeFrame, readFrame } from "./frames.ts";
+import { encodeReply } from "./codec.ts";
+import { readFrame } from "./frames.ts";
 import type { Reply, Request } from "./protocol.ts";
 
 const ID = "01JGFJJZ00ABCDEFGHJKMNPQRS";
@@ -153,7 +154,6 @@ Deno.test("a malformed request of a greeted client is answered by what is wrong,
     [encode(bad), "the request.order.target must be a map", "malformed"],
     [encode(7), "the request must be a map", "malformed"],
     [new Uint8Array([0xc0, 0xc0]), "the request is followed by 1 bytes", "malformed"],
-    [new Uint8Array(0), "ends in mid-value", "truncated"],
     [new Uint8Array([0xdd, 0xff, 0xff, 0xff, 0xff]), "ends in mid-value", "truncated"],
     [new Uint8Array(1_000).fill(0x91), "nested over 16 levels", "too_deep"],
   ];
@@ -166,11 +166,9 @@ Deno.test("a malformed request of a greeted client is answered by what is wrong,
       },
     });
     const stream = await greeted(served);
-    await stream.write(encodeFrame(payload));
-    const answer = await readFrame(stream, { maxBytes: 1024 });
-    assert(answer !== undefined, expected);
-    const reply = decodeReply(answer);
-    assert(reply.type === "error", expected);
+    await sayRequest(stream, payload);
+    const reply = await hearReply(stream);
+    assert(reply?.type === "error", expected);
     assertEquals(reply.code, "bad_request");
     assertStringIncludes(reply.message, expected);
     assertEquals(reply.message.includes("\n"), false);
@@ -253,7 +251,7 @@ Deno.test("a byte now and then does not stretch the time of a request", async ()
 });
 
 Deno.test("a declared length over the bound ends the connection", async () => {
-  for (const [stage, length] of [["hello", 1025], ["request", CLIENT_REQUEST_MAX_BYTES + 1]]) {
+  for (const [stage, length] of [["hello", 1025], ["request", CLIENT_REQUEST_MAX_BYTES + 5]]) {
     await using served = new TestServer();
     const stream = await served.connect();
     if (stage === "request") {

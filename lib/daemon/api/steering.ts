@@ -72,10 +72,6 @@ export class Steering {
     const nonce = Math.floor(random.next() * Number.MAX_SAFE_INTEGER);
     const result = await calls.call(origin, STEER, { ...request, nonce });
     if (result.ok) return replyOf(result.response);
-    if (result.failure === "unsupported") {
-      const why = `it was sent to ${origin}, whose version cannot do that; cancel it instead`;
-      return replyOf({ refusal: `cannot ${step} batch ${batchId}: ${why}` });
-    }
     const message =
       `${origin}, which controls roll-out ${batchId}, does not answer the request to ` +
       `${step} it: check the results of the roll-out, and try again; cancel works without ${origin}`;

@@ -42,6 +42,4 @@ Deno.test("a member passes the refusal of the origin on, and says if it has no a
   }
   const [, cutOff] = pair(refuse, () => ({ ok: false, failure: "unanswered" }));
   assertMatch((await cutOff.steer(request)).message, /^origin, .* does not answer .* cancel/);
-  const [, newer] = pair(refuse, () => ({ ok: false, failure: "unsupported" }));
-  assertMatch((await newer.steer(request)).message, /sent to origin, whose version cannot/);
 });

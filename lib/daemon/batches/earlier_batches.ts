@@ -6,7 +6,6 @@
  *   the origin whether it has already reported on it.
  * @module
  */
-import { RESULTS_COUNTS } from "../api/origin_results.ts";
 import { WireError } from "../../base/errors.ts";
 import { bytes, oneOf } from "../../base/msgpack_codec.ts";
 import type { Dissemination } from "../../gossip/batches/dissemination.ts";
@@ -158,13 +157,7 @@ export class EarlierBatches {
     const { calls, peers } = this.#options.node;
     const timeoutMs = isUp(peers.peer(name)) ? UP_TIMEOUT_MS : DOWN_TIMEOUT_MS;
     const asked = await calls.call(name, REPORTED, id, timeoutMs);
-    if (asked.ok) return asked.response;
-    if (asked.failure === "unsupported") {
-      const request = { batchIds: [id], nodes: [peers.self.name] };
-      const counted = await calls.call(name, RESULTS_COUNTS, request, timeoutMs);
-      if (counted.ok) return counted.response[0]?.counts?.answered ? "end" : "nothing";
-    }
-    return "nothing";
+    return asked.ok ? asked.response : "nothing";
   }
 }
 

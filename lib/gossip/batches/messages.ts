@@ -142,7 +142,7 @@ export interface ConfirmMessage {
   readonly nonce: Uint8Array;
   /** The state of the report that is confirmed. */
   readonly state: NodeReport["state"];
-  /** The clock of the origin now, in milliseconds since 1970; absent from older nodes. */
+  /** The clock of the origin now, in milliseconds since 1970. */
   readonly originMs?: number;
 }
 /** The origin lets a node start a held batch; the node answers with a report. */

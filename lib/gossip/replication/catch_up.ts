@@ -22,8 +22,6 @@ export interface Absence {
   countAwaited(): number;
   /** Whether a member was down before this node, and so knows nothing newer. */
   hasOutlived(name: string): boolean;
-  /** Whether a member counts as current although its release cannot say so. */
-  isPresumedCurrent(name: string): boolean;
   /** Called when this node has become current. */
   end(): void;
 }
@@ -98,10 +96,9 @@ export class CatchUp {
   async #fetchFrom(peer: string): Promise<Currency | undefined> {
     const { calls, absence, fetch } = this.#options;
     const asked = await calls.call(peer, CURRENCY, true);
-    if (!asked.ok && asked.failure === "unanswered") return undefined;
-    if (!await fetch(peer, asked.ok && asked.response === "current")) return undefined;
-    const presumed = absence?.isPresumedCurrent(peer) ?? true ? "current" : "ready";
-    const theirs = asked.ok ? asked.response : presumed;
+    if (!asked.ok) return undefined;
+    const theirs = asked.response;
+    if (!await fetch(peer, theirs === "current")) return undefined;
     if (theirs === "current") this.#end();
     return theirs === "waiting" && absence?.hasOutlived(peer) ? "ready" : theirs;
   }

@@ -60,8 +60,6 @@ interface Comparison {
   readonly theirs: readonly Version[];
   /** Whether `theirs` has the peer's version of a key, if the peer holds one. */
   readonly covers: (key: string) => boolean;
-  /** The number of further keys that the peer accepts. */
-  readonly room: number;
 }
 
 export interface ReplicationOptions {
@@ -338,10 +336,8 @@ export class Replication {
       if (fetched.distrust !== undefined) break;
     }
     const theirs = new Map(comparison.theirs.map((version) => [version.key, version]));
-    let { room } = comparison;
     for (const entry of map.entries()) {
       if (!comparison.covers(entry.key) || !isNewer(entry, theirs.get(entry.key))) continue;
-      if (!theirs.has(entry.key) && room-- <= 0) continue;
       const pushed = await calls.call(peer, PUSH, { entry });
       if (!pushed.ok) break;
     }
@@ -350,33 +346,28 @@ export class Replication {
 
   /** Resolves with `undefined` if the peer does not answer. */
   async #compare(peer: string, name: string, map: ReplicatedMap): Promise<Comparison | undefined> {
-    const isLarge = map.size >= LARGE_MAP_KEYS;
-    const listed = isLarge ? undefined : await this.#listAll(peer, name);
-    if (!isLarge && listed?.theirs.length !== LISTED_VERSIONS_MAX) return listed;
+    const { calls } = this.#options;
+    if (map.size < LARGE_MAP_KEYS) {
+      const listed = await calls.call(peer, VERSIONS, name);
+      if (!listed.ok) return undefined;
+      const theirs = listed.response;
+      if (theirs.length < LISTED_VERSIONS_MAX) return { theirs, covers: () => true };
+    }
     const sums = sumBuckets(map.entries());
     const theirs: Version[] = [];
     const differing = new Set<number>();
     while (theirs.length <= MEMBER_RECORDS_MAX) {
       const request = { name, sums, after: theirs.at(-1)?.key };
-      const page = await this.#options.calls.call(peer, DIFFERENCES, request);
-      if (!page.ok && page.failure === "unanswered") break;
-      if (!page.ok) return listed ?? await this.#listAll(peer, name);
+      const page = await calls.call(peer, DIFFERENCES, request);
+      if (!page.ok) break;
       const { versions, buckets, more } = page.response;
       theirs.push(...versions);
       for (const bucket of buckets) differing.add(bucket);
       if (more && versions.length > 0) continue;
       const covers = (key: string) => differing.has(findBucket(key, sums.length));
-      return { theirs, covers, room: Infinity };
+      return { theirs, covers };
     }
     return undefined;
-  }
-
-  /** For small maps, and for a peer without `replica.differences`, whose maps end at `KEYS_MAX`. */
-  async #listAll(peer: string, name: string): Promise<Comparison | undefined> {
-    const listed = await this.#options.calls.call(peer, VERSIONS, name);
-    if (!listed.ok) return undefined;
-    const theirs = listed.response;
-    return { theirs, covers: () => true, room: KEYS_MAX - theirs.length };
   }
 
   /** Divides members into subtrees, and sends an entry to the first member of each. */

@@ -82,7 +82,6 @@ export class ReportBuilder {
   /** Members that the report omits, but whose outputs count toward the majority in a comparison. */
   readonly #comparedOnly = new Map<string, NodeResults>();
   readonly #strict: boolean;
-  readonly #isCompared: boolean;
   readonly #sums = {
     passed: 0,
     repaired: 0,
@@ -101,12 +100,8 @@ export class ReportBuilder {
    * - `checks`: the names of the checks that were sent, if known. A check that is missing from a member's
    *   report then counts as an error instead of a pass.
    * - `strict`: whether the outcome `repaired` counts as a failure.
-   * - `isCompared`: as in `BatchState`, for an older daemon that does not send that field.
    */
-  constructor(
-    options: { checks?: readonly string[]; strict?: boolean; isCompared?: boolean } = {},
-  ) {
-    this.#isCompared = options.isCompared ?? false;
+  constructor(options: { checks?: readonly string[]; strict?: boolean } = {}) {
     this.#checks = options.checks ?? [];
     this.#strict = options.strict ?? false;
   }
@@ -149,7 +144,7 @@ export class ReportBuilder {
 
   /** Whether the outputs are compared. If so, no outcome is final until all members have reported. */
   get isCompared(): boolean {
-    return this.#isCompared || this.state?.isCompared === true;
+    return this.state?.isCompared === true;
   }
 
   /** Whether some member has started the batch and has not reported yet. */

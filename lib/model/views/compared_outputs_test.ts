@@ -3,7 +3,8 @@ import { ReportBuilder } from "./batch_report.ts";
 import { TEXT_FORMAT } from "./formats/text.ts";
 
 function compare(...texts) {
-  const builder = new ReportBuilder({ isCompared: true });
+  const builder = new ReportBuilder();
+  builder.state = { target: {}, cancelled: false, isCompared: true };
   texts.forEach((text, index) => {
     const output = { text, droppedBytes: 0, digest: text, status: 0 };
     const results = [{ check: "command", outcome: { status: "pass" }, durationMs: 1, output }];

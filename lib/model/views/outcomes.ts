@@ -42,10 +42,7 @@ const LASTING = 0b1000;
 const FLAPPING = 0b1_0000;
 const LIMIT_SHIFT = 5;
 const REPEAT = 128;
-/**
- * Only clients get this code. It reuses the bits for a blocked repair, which an accepted failure never has,
- * so older clients read it as `ACCEPTED`.
- */
+/** Only clients get this code. It reuses the bits for a blocked repair, which an accepted failure never has. */
 const TOLERATED = ACCEPTED | 3 << LIMIT_SHIFT;
 const TOLERATED_OUTCOME = makeExemptOutcome("tolerated", `below -fail-when (${reason})`);
 

@@ -7,8 +7,6 @@
  * - A silence has an effect only while this node trusts its signature.
  * - A silence ends by its age (`ages.ts`), not by a wall clock. The exceptions are listed at `Silences`.
  * - A daemon cannot sign, so it never rewrites a silence. It narrows acknowledgements in a separate map.
- * - An older member never receives a silence that it would apply with more effects than intended
- *   (`entry.ts`).
  * @module
  */
 import type { Entry } from "../../gossip/replication/entry.ts";

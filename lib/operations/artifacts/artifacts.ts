@@ -214,17 +214,10 @@ export class Artifacts {
    */
   async findCopies(
     list: string,
-    signal: AbortSignal,
   ): Promise<{ holders: string[]; complete: string[]; isHere: boolean }> {
     const { self, calls } = this.#options;
     const holders = this.#listHolders(this.#use(list)).filter((name) => name !== self);
-    const answers = await Promise.all(holders.map(async (name) => {
-      const answer = await calls.call(name, HOLDS_ALL, list);
-      if (answer.ok || answer.failure !== "unsupported") return answer;
-      // A holder pulls the chunks in order, so it is complete if it has the last chunk.
-      const chunk = [...(await this.index({ list }, signal)).sizes.keys()].at(-1)!;
-      return await calls.call(name, HOLDS_CHUNK, { list, chunk });
-    }));
+    const answers = await Promise.all(holders.map((name) => calls.call(name, HOLDS_ALL, list)));
     const complete = holders.filter((_, index) => answers[index]!.ok && answers[index]!.response);
     return { holders, complete, isHere: await this.#isComplete(this.#use(list)) };
   }

@@ -74,8 +74,6 @@ export interface Pull {
   readonly order: Batch;
   /** A member that does not answer for this long is reported as unreachable. */
   readonly patienceMs: number;
-  /** Whether the client can read an archive. */
-  readonly takesArchive?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -181,7 +179,7 @@ export class FilePuller {
     emit: (event: FileEvent) => Promise<void>,
   ): Promise<FetchEnd> {
     const { clock, timers } = this.#options;
-    const { order, patienceMs, signal, transfer, takesArchive } = state;
+    const { order, patienceMs, signal, transfer } = state;
     let received = 0;
     let sizeBytes = 0;
     let window = FIRST_WINDOW_BYTES;
@@ -200,7 +198,7 @@ export class FilePuller {
       const timeoutMs = Math.min(CALL_TIMEOUT_MS, heardMs + patienceMs - startMs);
       const common = {
         transfer,
-        takesArchive,
+        takesArchive: true,
         received,
         order: received === 0 ? order : undefined,
       };

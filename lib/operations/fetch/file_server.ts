@@ -119,7 +119,6 @@ export class FileServer {
 class Transfer {
   readonly #wanted: WantedFile;
   readonly #audit: FetchAudit;
-  readonly #takesArchive: boolean;
   readonly #closing = new AbortController();
   /** Consecutive blocks that the origin may still ask for. */
   readonly #blocks: { readonly offset: number; readonly data: Uint8Array }[] = [];
@@ -133,7 +132,7 @@ class Transfer {
 
   /** Raises `WireError`. */
   constructor(
-    { order, takesArchive = false, distrust }: PartRequest & {
+    { order, distrust }: PartRequest & {
       readonly order: Batch;
       readonly distrust: string | undefined;
     },
@@ -141,7 +140,6 @@ class Transfer {
     { access, auditOf }: FileServerOptions,
   ) {
     this.#wanted = decodeWantedFile(order.body);
-    this.#takesArchive = takesArchive;
     this.#audit = auditOf(order, this.#wanted.path);
     this.#turn = this.#open(order, caller, access, distrust).catch((error) => this.#fail(error));
   }
@@ -177,8 +175,7 @@ class Transfer {
     const files = access.startReading();
     const host = files.hostFor(path);
     const { isPattern } = this.#wanted;
-    const isArchive = this.#takesArchive &&
-      (isPattern || (await host.fileStatus(path, { signal }))?.type === "directory");
+    const isArchive = isPattern || (await host.fileStatus(path, { signal }))?.type === "directory";
     this.#reader = isArchive
       ? await ArchiveReader.open(files, this.#wanted, { signal })
       : await FileReader.open(host, this.#wanted, { signal });

@@ -28,7 +28,7 @@ export interface PartRequest {
   readonly received: number;
   readonly offset: number;
   readonly length: number;
-  /** Whether the client can read an archive. */
+  /** Always true. Without it, a member of 0.13.0 sends no folder or pattern. */
   readonly takesArchive?: boolean | undefined;
 }
 

@@ -1,7 +1,6 @@
 /**
  * Carries the `file.read` calls of a large transfer on one stream, which avoids a new buffer and a new
- * connection for each part. If no stream is available, for example with an older member, ordinary calls are
- * used.
+ * connection for each part. If no stream is available, ordinary calls are used.
  * @module
  */
 import { StreamError, WireError } from "../../base/errors.ts";

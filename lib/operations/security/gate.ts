@@ -8,7 +8,6 @@
  *     decides by its own tags and facts, when it accepts the batch and again before it runs it.
  * @module
  */
-import { NOT_SIGNED_BY } from "../../base/errors.ts";
 import { formatDuration } from "../../base/duration.ts";
 import type { Batch } from "../../model/batch.ts";
 import { readBody } from "../../model/body.ts";
@@ -127,8 +126,8 @@ export class TrustGate {
     const keys = `a key in this node's trusted keys (${this.#file})`;
     const trusted = "a key that this node trusts";
     if (batch.signature.length === 0) {
-      const reason = `${NOT_SIGNED_BY} ${keys}`;
-      return { refusal: { reason, toOrigin: `${NOT_SIGNED_BY} ${trusted}`, kind: "unsigned" } };
+      const reason = `it is not signed by ${keys}`;
+      return { refusal: { reason, toOrigin: `it is not signed by ${trusted}`, kind: "unsigned" } };
     }
     const read = readBatchSignature(batch.signature);
     if (read === undefined) return told("its signature has a format that this node does not know");

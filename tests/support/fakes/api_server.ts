@@ -3,7 +3,12 @@
  * @module
  */
 import { Client, type ClientOptions } from "../../../lib/daemon/api/client.ts";
-import { decodeHandshake, encodeHandshake, encodeRequest } from "../../../lib/daemon/api/codec.ts";
+import {
+  decodeHandshake,
+  decodeReply,
+  encodeHandshake,
+  encodeRequest,
+} from "../../../lib/daemon/api/codec.ts";
 import type { Credentials } from "../../../lib/daemon/api/credentials.ts";
 import { encodeFrame, readFrame } from "../../../lib/daemon/api/frames.ts";
 import {
@@ -14,6 +19,7 @@ import {
 } from "../../../lib/daemon/api/protocol.ts";
 import { ClientServer, type ClientService } from "../../../lib/daemon/api/server.ts";
 import type { ByteStream, Log, Random } from "../../../lib/base/platform/runtime.ts";
+import { VERSION } from "../../../lib/base/version.ts";
 import { MemoryNetwork } from "./memory_network.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
@@ -116,7 +122,7 @@ export async function collect(replies: AsyncIterable<Reply>): Promise<Reply[]> {
 /** The first message of `gcheck`. */
 export function hello(version = CLIENT_PROTOCOL_VERSION): Handshake {
   const nonce = new Uint8Array(32).fill(200);
-  return { type: "hello", protocol: "gossipcheck-client", version, nonce };
+  return { type: "hello", protocol: "gossipcheck-client", version, nonce, release: VERSION };
 }
 
 /** Sends a handshake message. */
@@ -124,9 +130,16 @@ export async function say(stream: ByteStream, message: Handshake): Promise<void>
   await stream.write(encodeFrame(encodeHandshake(message)));
 }
 
-/** Sends a request without encryption, as on a connection without a token. */
-export async function sayRequest(stream: ByteStream, request: Request): Promise<void> {
-  await stream.write(encodeFrame(encodeRequest(request)));
+/** Sends a request, or any bytes in its place, with the id 0 and without an HMAC. */
+export async function sayRequest(stream: ByteStream, request: Request | Uint8Array): Promise<void> {
+  const payload = request instanceof Uint8Array ? request : encodeRequest(request);
+  await stream.write(encodeFrame(Uint8Array.of(0, 0, 0, 0, ...payload)));
+}
+
+/** Reads the next reply on a connection without a token. */
+export async function hearReply(stream: ByteStream): Promise<Reply | undefined> {
+  const frame = await readFrame(stream, { maxBytes: 1024 });
+  return frame && decodeReply(frame.subarray(4));
 }
 
 /** Reads the next handshake message of the daemon. */

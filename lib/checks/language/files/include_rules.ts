@@ -138,7 +138,7 @@ class RuleApplier {
     const waiting = findWaiting(this.#ordered, isSkippable, { inGroups: false });
     return ruled.map((each, index) => {
       const { check } = each;
-      // Earlier releases refuse `ignoresSkips`, so set it only if a dependency can actually be skipped.
+      // Set `ignoresSkips` only if a dependency can be skipped, so that other checks keep their digests.
       const needsMark = this.#all[index]!.isInclude &&
         check.dependsOn?.some((name) => isSkippable.has(name) || waiting.has(name));
       return needsMark ? { ...each, check: { ...check, ignoresSkips: true } } : each;

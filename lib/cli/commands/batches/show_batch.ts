@@ -35,15 +35,15 @@ import { listArtifacts } from "../../../model/artifact.ts";
  * the request sends the batch. Returns the exit code.
  */
 export async function showBatch(
-  context: ContextWith<"comparesOutputs" | "dryRun" | "strict" | "validateCommand">,
+  context: ContextWith<"dryRun" | "strict" | "validateCommand">,
   request: RequestSource,
   sentChecks?: readonly Check[],
   onReport?: (report: BatchReport) => void,
 ): Promise<number> {
-  const { clock, settings: { strict, dryRun, comparesOutputs: isCompared } } = context;
+  const { clock, settings: { strict, dryRun } } = context;
   const sends = sentChecks !== undefined;
   const checks = sentChecks?.map(({ name }) => name) ?? [];
-  const builder = new ReportBuilder({ checks, strict, isCompared });
+  const builder = new ReportBuilder({ checks, strict });
   const startMs = clock.nowMs();
   const { batchShown, followed } = await streamResults(context, request, builder, sentChecks)
     .catch(async (error) => {

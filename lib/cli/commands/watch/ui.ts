@@ -3,12 +3,12 @@
  * @module
  */
 import { formatAddress, isLoopback, splitHostPort } from "../../../base/address.ts";
-import { EXIT_CODE, UnreachableError } from "../../../base/errors.ts";
+import { EXIT_CODE } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import type { ReplyOf } from "../../../daemon/api/protocol.ts";
 import { printOutput } from "../../output.ts";
 import type { ContextOf } from "../context.ts";
-import { apiOf, describeServer } from "../daemon_replies.ts";
+import { apiOf } from "../daemon_replies.ts";
 
 /** Prints the link. With `ssh://`, forwards the web UI until Control-C. Returns the exit code. */
 export async function ui(context: ContextOf<"ui">): Promise<number> {
@@ -19,14 +19,7 @@ export async function ui(context: ContextOf<"ui">): Promise<number> {
     return EXIT_CODE.ok;
   }
   const { forwardConnections, listenOnLoopback } = await import("./forwarded_ui.ts");
-  const { listens } = link;
-  if (listens === undefined) {
-    throw new UnreachableError(
-      `the gossipcheckd at ${describeServer(context)} is older than its gcheck`,
-      { reason: "version", advice: 'run "systemctl restart gossipcheck" there' },
-    );
-  }
-  const { tls, host, port } = listens;
+  const { tls, host, port } = link.listens;
   const listener = listenOnLoopback(forwarding, port);
   // Only the login code is the member's: it must not choose the site that the user opens.
   const code = /#login=([\w-]*)$/.exec(link.url)?.[1];

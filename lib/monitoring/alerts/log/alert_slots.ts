@@ -82,7 +82,7 @@ function withOverflow(
   return [...listed, ...Map.groupBy(rest, ({ schedule }) => schedule).values().map(makeOverflow)];
 }
 
-/** An older sender records only the number of parts. */
+/** An older stored log has only the number of parts. */
 function mayHavePart({ indexes }: LoggedAlert, part: Alert): boolean {
   return indexes.has(hashIncident(partKey(part))) || indexes.has(COUNTED);
 }

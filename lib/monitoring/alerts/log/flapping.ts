@@ -73,7 +73,7 @@ export function hasReturningMember(
   { subject, message }: ComparedAlert,
   reported: readonly IncidentGroup[],
 ): boolean {
-  // An older sender keeps no members.
+  // An older stored log has no members.
   if (message?.recentMembers === undefined || findRules(subject).affectsAll) return true;
   const recent = new Set(message.recentMembers);
   return reported.some(({ record }) => listIds(record).some((id) => recent.has(shorten(id))));

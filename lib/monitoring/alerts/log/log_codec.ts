@@ -51,7 +51,7 @@ const SEVERITY = oneOf(["warning", "critical"]);
 /** An incident's record, with the index of its members among the sets of the log. */
 type PackedRecord = Omit<IncidentRecord, "members"> & {
   readonly set?: number | undefined;
-  /** The part of the reason after `RECORD_REASON_BYTES`. Earlier releases ignore it. */
+  /** The part of the reason after `RECORD_REASON_BYTES`. */
   readonly more?: string | undefined;
 };
 
@@ -156,7 +156,7 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
     read({ seen, alerts, sets: packed, ends, further = [] }): NotificationLog {
       const sets = packed ? unpackSets(packed) : [];
       const unpack = ({ set, more = "", ...head }: PackedRecord): IncidentRecord => {
-        // An older sender does not write `hasLines` and `isFlapping`, and drops them from the records of others.
+        // An older stored log lacks `hasLines` and `isFlapping`.
         const rest = {
           ...isLinesReason(head.reason) && { hasLines: true },
           ...head.reason === FLAPPING_REASON && { isFlapping: true },

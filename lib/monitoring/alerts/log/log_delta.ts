@@ -78,7 +78,7 @@ const sumBuckets = memoize(({ alerts }: NotificationLog): readonly number[] => {
 function hashAlert(records: AlertRecords): AlertHashes {
   const known = HASHES.get(records);
   if (known !== undefined) return known;
-  // An older sender passes a version on without its members.
+  // The suffix is a part of the checksum that senders compare.
   const incidents = records.incidents.map((each) =>
     versionId(each) + (each.value.members ? "+" : "")
   );

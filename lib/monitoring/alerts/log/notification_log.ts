@@ -28,7 +28,7 @@ export const ENDS_MAX = 500;
 /** A writer's id is a generation, which orders the writers, and this many random values. */
 const WRITER_RANDOM = 2 ** 24;
 
-/** The id that represents the members that an older sender has only counted. */
+/** The id that represents the members that an older stored log only counts. */
 export const COUNTED = 0;
 
 /** One incident, or several that are in the same state. */
@@ -68,7 +68,7 @@ export interface IncidentRecord {
   readonly isFlapping?: boolean | undefined;
   /** For `member_failed`: the `hashIncident` of the sender that has reported it. */
   readonly sender?: number | undefined;
-  /** For older senders, which do not read `members`: their number, and the parts of an `overflow`. */
+  /** The number of its members, and the parts of an `overflow`. An older stored log has only these. */
   readonly count?: number | undefined;
   readonly parts?: readonly number[] | undefined;
 }
@@ -285,14 +285,11 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
     others: readonly Version[] = [],
     isTold = (_by: NotificationLog, _own: NotificationLog, _version: Version) => false,
   ) => {
-    const shared = new Map(others.map((each) => [versionId(each), each]));
-    const fuller = (each: Version) =>
-      (lacksMembers(each) &&
-        shared.get(versionId(each))) || each;
+    const shared = new Set(others.map(versionId));
     return [
       ...ones.filter((each) =>
         shared.has(versionId(each)) || (!hasSeen(other, each) && !isTold(other, one, each))
-      ).map(fuller),
+      ),
       ...others.filter((each) => !hasSeen(one, each) && !isTold(one, other, each)),
     ];
   };
@@ -300,7 +297,7 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
     const ones = one.alerts.get(key);
     const others = other.alerts.get(key);
     // Later steps cache by object identity.
-    if (ones && hasSameVersions(ones, others) && !ones.incidents.some(lacksMembers)) {
+    if (ones && hasSameVersions(ones, others)) {
       setRecords(alerts, key, ones);
       continue;
     }
@@ -321,7 +318,7 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
   return { seen: withoutOldWriters(seen, alerts), alerts, ...addEnds(one, [...other.ends ?? []]) };
 }
 
-/** Whether an older sender has passed a version on, and so has lost its members. */
+/** Whether a version only counts its members, as in an older stored log. */
 export function lacksMembers({ value }: RecordVersion<unknown>): boolean {
   return (value as IncidentRecord).node === "" && !(value as IncidentRecord).members;
 }

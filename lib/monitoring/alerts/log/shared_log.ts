@@ -281,8 +281,7 @@ export class SharedLog implements VersionAges {
       // A call that times out has probably arrived. If not, the answer to the next one shows that.
       this.#checksums.set(sender, request.delta.checksums);
       const asked = await this.#host.calls.call(sender, EXCHANGE_DELTA, request, timeoutMs);
-      if (!asked.ok) return asked.failure === "unanswered";
-      if (asked.response === undefined) return true;
+      if (!asked.ok || asked.response === undefined) return true;
       const { isMerged, delta } = asked.response;
       const other = expandDelta(delta, log);
       if (other === undefined) return false;

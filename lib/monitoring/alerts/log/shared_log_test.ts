@@ -3,7 +3,7 @@ import { SeededRandom } from "../../../../tests/sim/simulator/time.ts";
 import { VirtualTime } from "../../../../tests/support/fakes/virtual_time.ts";
 import { decodeMessage, encodeMessage } from "../../../base/msgpack_codec.ts";
 import { listVersions, mergeLogs, versionId } from "./notification_log.ts";
-import { EXCHANGE_DELTA, SharedLog } from "./shared_log.ts";
+import { SharedLog } from "./shared_log.ts";
 import { dropShadowed } from "./logged_alerts.ts";
 
 const RECORD = { node: "web", delivery: "waiting", severity: "warning", reason: "x".repeat(100) };
@@ -13,7 +13,7 @@ const edit = (check: number, how = "put") => (
 const listIds = (log) => listVersions(log.alerts).map(versionId).sort();
 
 /** Three senders with a large log. Each exchanges it with the next one. */
-function makeSenders({ isOlder = false } = {}) {
+function makeSenders() {
   const [time, random, traffic] = [new VirtualTime(), new SeededRandom(1), { bytes: 0 }];
   const carry = (codec, value) => {
     const bytes = encodeMessage(codec, value);
@@ -30,7 +30,6 @@ function makeSenders({ isOlder = false } = {}) {
       calls: {
         isSlow: () => false,
         call(to, method, request) {
-          if (isOlder && method === EXCHANGE_DELTA) return { ok: false, failure: "unsupported" };
           const { delta, log } = carry(method.request, request);
           if (!delta) logs[to].merge(log);
           const response = delta ? logs[to].mergeDelta(delta, self) : logs[to].log;
@@ -43,16 +42,14 @@ function makeSenders({ isOlder = false } = {}) {
   return { logs, random, traffic };
 }
 
-Deno.test("an exchange of large logs leaves both senders with the merge, also with an older one", async () => {
-  for (const isOlder of [false, true]) {
-    const { logs, random } = makeSenders({ isOlder });
-    for (let step = 0; step < (isOlder ? 3 : 18); step++) {
-      random.pick(logs).edit([edit(random.below(130)), edit(random.below(130), "drop")]);
-      const pair = [logs[step % 3], logs[(step + 1) % 3]];
-      const expected = listIds(dropShadowed(mergeLogs(pair[0].log, pair[1].log)));
-      await pair[0].exchange();
-      for (const { log } of pair) assertEquals(listIds(log), expected, `${step}`);
-    }
+Deno.test("an exchange of large logs leaves both senders with the merge", async () => {
+  const { logs, random } = makeSenders();
+  for (let step = 0; step < 18; step++) {
+    random.pick(logs).edit([edit(random.below(130)), edit(random.below(130), "drop")]);
+    const pair = [logs[step % 3], logs[(step + 1) % 3]];
+    const expected = listIds(dropShadowed(mergeLogs(pair[0].log, pair[1].log)));
+    await pair[0].exchange();
+    for (const { log } of pair) assertEquals(listIds(log), expected, `${step}`);
   }
 });
 

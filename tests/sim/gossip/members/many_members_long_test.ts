@@ -129,12 +129,12 @@ function replicas() {
 function directCalls() {
   const handlers = new Map<string, (request: unknown) => unknown>();
   const answers: { method: string; bytes: number }[] = [];
-  const of = (self: string, lacks = ""): PeerCalls => ({
+  const of = (self: string): PeerCalls => ({
     supports: () => true,
-    serve: ({ name }, handler) => name === lacks || handlers.set(`${self} ${name}`, handler),
+    serve: ({ name }, handler) => handlers.set(`${self} ${name}`, handler),
     async call(to, method, request) {
       const handler = handlers.get(`${to} ${method.name}`);
-      if (handler === undefined || method.name === lacks) {
+      if (handler === undefined) {
         return { ok: false, failure: "unsupported" };
       }
       const response = await handler(request);
@@ -158,6 +158,7 @@ Deno.test("10,000 members are drained, and one change costs a peer a few kilobyt
   assertLess(steps / SIZE, 10);
   await b.sync("a");
   assertEquals(there.changing().length, SIZE);
+  assertLess(answers.find(({ method }) => method === "replica.versions")!.bytes, 3_000 * 40);
 
   await here.set("web-7", undefined);
   await there.set("web-9999", undefined);
@@ -165,24 +166,6 @@ Deno.test("10,000 members are drained, and one change costs a peer a few kilobyt
   await b.sync("a");
   assertEquals([here.changing().length, there.changing().length], [SIZE - 2, SIZE - 2]);
   assertLess(answers.reduce((sum, { bytes }) => sum + bytes, 0), 5_000);
-});
-
-Deno.test("a peer that holds at most 3,000 keys is sent no more, and still gets removals", async () => {
-  const { start } = replicas();
-  const { of, answers } = directCalls();
-  const [a, old] = [start("a", of("a")), start("old", of("old", "replica.differences"))];
-  const rules = { name: "things", refusal: () => undefined };
-  const here = a.replication.map({ ...rules, maxKeys: SIZE });
-  const there = old.replication.map({ ...rules, maxKeys: 3_000 });
-  for (let index = 0; index < 3_500; index++) await here.write(`web-${index}`, Uint8Array.of(1));
-  await a.sync("old");
-  await here.write("web-7", undefined);
-  await a.sync("old");
-  assertEquals(answers.filter(({ method }) => method === "replica.push").length, 3_001);
-  assertEquals([there.size, there.get("web-7")!.value], [3_000, undefined]);
-  await old.sync("a");
-  const listed = answers.findLast(({ method }) => method === "replica.versions")!;
-  assertLess(listed.bytes, 3_000 * 40);
 });
 
 Deno.test("one command forgets 10,000 members", async () => {

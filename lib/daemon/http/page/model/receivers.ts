@@ -19,7 +19,7 @@ export interface ReceiverRow extends Labelled {
   readonly detail: string;
 }
 
-/** The receivers, worst first. `members` adds the problems of senders that run an older release. */
+/** The receivers, worst first. `members` adds the problems of senders that have not answered the call. */
 export function listReceivers(
   receivers: readonly ReceiverSendersRecord[],
   members: readonly MemberStatusRecord[],
