@@ -5,7 +5,8 @@
 import type { FleetStatus } from "../fleet_model.ts";
 import { statusHeadline } from "../fleet/headline.ts";
 import { plural } from "../text/counts.ts";
-import { screenContent, screenText, type StatusScreenOptions } from "../text/status_screen.ts";
+import { buildStatusContent } from "../text/status_content.ts";
+import { layOutStatus, type StatusScreenOptions } from "../text/status_screen.ts";
 import { type ClusterPart, qualifyName } from "./cluster_part.ts";
 import { joinReports } from "./joined_report.ts";
 
@@ -18,7 +19,7 @@ export function clustersOnScreen(
   options: StatusScreenOptions,
 ): { readonly text: string; readonly exitCode: number } {
   const contents = parts.map(({ report, ...part }) => (
-    { ...part, content: report && screenContent(report, options.nowMs) }
+    { ...part, content: report && buildStatusContent(report, options.nowMs) }
   ));
   const reports = contents.map(({ content, ...part }) => ({ ...part, report: content?.report }));
   const joinOptions = { isStatus: true, noun: "member" };
@@ -48,7 +49,7 @@ export function clustersOnScreen(
     : [`elsewhere, ${text.replace(/^(All|No|Nothing|The) /, (word) => word.toLowerCase())}`];
   const headline = gaps.length === 0 ? text : [...gaps, ...rest].join("; ");
   return {
-    text: screenText({ report, nodes, down }, headline, options),
+    text: layOutStatus({ report, nodes, down }, headline, options),
     exitCode: report.exitCode,
   };
 }
