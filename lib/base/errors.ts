@@ -324,6 +324,16 @@ export class WireError extends GossipcheckError {
   }
 }
 
+/** Calls a decoder. Returns `undefined` if it raises an error of this project. */
+export function unlessMalformed<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof GossipcheckError) return undefined;
+    throw error;
+  }
+}
+
 /** Resolves with `undefined` if `answer` rejects with `HostError`. */
 export async function ignoreHostError<T>(answer: Promise<T>): Promise<T | undefined> {
   try {

@@ -3,9 +3,9 @@
  * that only `resume` ends a pause.
  *
  * A replicated map keeps the version with the highest write counter. That could be a `run` from a node that
- * did not know of a pause. So controls have their own order, their _rank_, and a second map stores a copy of
- * the control with the highest rank, including its signature. Every node derives the same entry for that map
- * from a control, whichever release wrote the control.
+ * did not know of a pause. So controls have their own order (`control_rank.ts`), and a second map stores a copy
+ * of the control with the highest rank, including its signature. The version of that copy is the rank, so
+ * replication keeps the right one. Every node derives the same copy from a control.
  * @module
  */
 import {
@@ -22,14 +22,13 @@ import {
   type ReplicatedMap,
 } from "../../gossip/replication/replicated_map.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
-import { WireError } from "../../base/errors.ts";
+import { unlessMalformed } from "../../base/errors.ts";
 import { decodeMessage, encodeMessage } from "../../base/msgpack_codec.ts";
-import { CONTROLS, decodeControl } from "./definition.ts";
+import { encodeRank, outranks, readRank } from "./control_rank.ts";
+import { CONTROLS } from "./definition.ts";
 
 /** The name of the second map, which stores the copies. */
 const RANKED = "schedule_ranked_controls";
-/** The limit of each of the two counts in a rank, so that both fit in one safe integer. */
-const COUNT_LIMIT = 2 ** 24;
 
 /** The controls of all schedules on one node. */
 export class Controls {
@@ -95,28 +94,11 @@ export function listRankedControls(replication: Pick<Replication, "find">): Entr
   return replication.find(RANKED)?.entries().flatMap((copy) => fromRankedCopy(copy) ?? []) ?? [];
 }
 
-/**
- * The rank of a control as the version of an entry. Controls are compared by the removals of their
- * schedule, then by the pauses that overruled, then by the resumes. In a tie, a paused control wins.
- */
-function computeRank(entry: Entry): Pick<Entry, "removals" | "counter"> {
-  const { removals, resumes, paused } = decodeControl(entry.value!);
-  const steps = Math.min(entry.removals, COUNT_LIMIT) * COUNT_LIMIT +
-    Math.min(resumes, COUNT_LIMIT);
-  return { removals, counter: 1 + 2 * steps + Number(paused) };
-}
-
-function outranks(control: Entry, other: Entry): boolean {
-  const a = computeRank(control);
-  const b = computeRank(other);
-  return a.removals === b.removals ? a.counter > b.counter : a.removals > b.removals;
-}
-
 function toRankedCopy(control: Entry): Entry {
   const { key, writer, content, signature } = control;
   const value = encodeMessage(ENTRY, entryOf(content, signature));
   return entryOf(
-    encodeContent({ collection: RANKED, key, writer, value, ...computeRank(control) }),
+    encodeContent({ collection: RANKED, key, writer, value, ...encodeRank(readRank(control)) }),
   );
 }
 
@@ -131,14 +113,5 @@ function fromRankedCopy({ value = new Uint8Array(), hash }: Entry): Entry | unde
 }
 
 function isReadable(control: Entry): boolean {
-  return unlessMalformed(() => computeRank(control)) !== undefined;
-}
-
-function unlessMalformed<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof WireError) return undefined;
-    throw error;
-  }
+  return unlessMalformed(() => readRank(control)) !== undefined;
 }
