@@ -386,7 +386,11 @@ Deno.test("a Goss file is told from a check file", () => {
     ['[a]\ntype = "command"\ncommand = """\nuser:\n"""\n', false],
     ['// JSONC\n{\n  "user": {\n    "type": "user"\n  }\n}\n', false],
   ];
-  for (const [text, expected] of cases) assertEquals(isGossFile(text), expected, text);
+  for (const [text, expected] of cases) {
+    for (const end of ["\n", "\r\n", "\r"]) {
+      assertEquals(isGossFile(text.replaceAll("\n", end)), expected, text);
+    }
+  }
 });
 
 Deno.test("a resource that replaces one of another file warns", async () => {

@@ -63,7 +63,9 @@ function listOuterKeys(text: string): OuterKey[] {
   let topIndent: number | undefined;
   /** The indentation of the first key below the latest top-level key. */
   let innerIndent: number | undefined;
-  for (const line of text.split("\n")) {
+  for (const line of text.split(/[\r\n]/)) {
+    // Most lines are deeper, and need no match.
+    if (innerIndent !== undefined && line.search(/[^ ]/) > innerIndent) continue;
     const [, indent, key = "", value] = YAML_KEY.exec(line) ?? [];
     if (indent === undefined) continue;
     topIndent ??= indent.length;
