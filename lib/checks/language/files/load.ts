@@ -296,7 +296,7 @@ class Loader {
 
   /**
    * Moves the largest files out of their checks into artifacts, until the checks fit the size limit. The
-   * other files stay inline, where `render` and members of earlier releases can read them.
+   * other files stay inline, where `render` can read them.
    */
   async #spreadFiles(given: readonly Check[], whole: Check[]): Promise<Check[]> {
     const { forBatch, inlineBytes = BATCH_BODY_MAX_BYTES } = this.#options;
@@ -319,7 +319,7 @@ class Loader {
         sizes[index] = size;
       }
     };
-    // Large templates go first: a schedule that an earlier release could send must keep its form.
+    // Large templates go first: another order would change the form of stored schedules.
     await spread(namesTemplate, SPREAD_MIN_BYTES);
     if (excess > 0 && encodeBody({ type: "checks", checks }).length > inlineBytes) {
       await spread(namesFile, SMALL_FILE_BYTES);
