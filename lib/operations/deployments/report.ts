@@ -175,7 +175,7 @@ export interface MemberAnswer {
 }
 
 /** The entry of one of a deployment's schedules, as it is now. */
-export interface StepEntry {
+export interface PlanStepEntry {
   readonly schedule: string;
   readonly hash?: string | undefined;
   /** Whether it has a stage of this deployment, which may be withdrawn. */
@@ -188,7 +188,7 @@ export interface DeploymentView {
   readonly deployment: Deployment;
   /** Whether its client holds the lease. */
   readonly isLive: boolean;
-  readonly entries: readonly StepEntry[];
+  readonly entries: readonly PlanStepEntry[];
 }
 
 const TEXT = text({ max: 64 * 1024 });
@@ -283,7 +283,7 @@ export const MEMBER_ANSWER: Codec<MemberAnswer> = record<MemberAnswer>({
 export const DEPLOYMENT_VIEW: Codec<DeploymentView> = record<DeploymentView>({
   deployment: DEPLOYMENT,
   isLive: boolean,
-  entries: list(record<StepEntry>({
+  entries: list(record<PlanStepEntry>({
     schedule: SCHEDULE_NAME,
     hash: optional(TOKEN),
     hasStage: boolean,
