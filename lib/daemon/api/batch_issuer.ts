@@ -22,11 +22,9 @@ import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import type { Submission } from "../../gossip/batches/types.ts";
 import { KEY_OPERATION_EXPIRES_MS } from "../../base/limits.ts";
 import type { KeyChanges } from "../network/key_changes.ts";
-import { requireSettledTags, type TagChangeView } from "./queued_tags.ts";
 
 export interface BatchIssuerOptions {
-  readonly batches: Pick<Dissemination, "submit"> & TagChangeView["batches"];
-  readonly peers: TagChangeView["peers"];
+  readonly batches: Pick<Dissemination, "submit">;
   /** The precedence of the next batch that changes hosts. */
   readonly precedence: () => Precedence;
   /** Whether too many batches that change hosts are queued on this node. */
@@ -108,7 +106,7 @@ export class BatchIssuer {
    * Returns its position in the order of batches: a precedence, or for a key operation the id that it
    * follows.
    *
-   * Raises `WireError` and `BusyError`. Raises `UsageError` as `requireSettledTags` does, and for a key operation that is not for all members,
+   * Raises `WireError` and `BusyError`. Raises `UsageError` for a key operation that is not for all members,
    * or that would not count as the newest.
    */
   #validate(
@@ -117,7 +115,6 @@ export class BatchIssuer {
     const { body, target, expiresInMs, id } = sentBatch(order);
     const sent = decodeBody(body);
     if (changesHost(sent)) {
-      if (rollout !== undefined) requireSettledTags(target, this.#options);
       if (!this.#options.isQueueFull()) return { precedence: this.#options.precedence() };
       throw new BusyError(
         "too many batches are queued on this member; send this one again in a moment",

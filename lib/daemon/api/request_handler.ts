@@ -31,6 +31,9 @@ import type {
   UnmatchedAlerts,
 } from "../../model/views/schedule_model.ts";
 import type { Order } from "../../model/order.ts";
+import { changesHost } from "../../checks/effects.ts";
+import { readBody } from "../../model/body.ts";
+import { describeQueuedTags } from "./queued_tags.ts";
 import { reviewTarget, type TargetReview } from "../../model/views/target_review.ts";
 import { isUp } from "../../model/views/read_model.ts";
 import { denial, signedContent, withSender } from "./authorization.ts";
@@ -75,8 +78,7 @@ export type BatchOperations =
   & BatchLookup
   & Pick<Dissemination, "submit" | "cancel" | "progress" | "hasSeen">;
 
-export interface RequestHandlerOptions
-  extends Omit<BatchIssuerOptions, "peers">, BatchResultsOptions {
+export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsOptions {
   readonly batches: BatchOperations;
   readonly steering: Pick<Steering, "steer">;
   readonly schedules: Pick<ScheduleView, "list">;
@@ -391,6 +393,8 @@ export class RequestHandler implements ClientService {
       const message = `${review.mistake}; nothing was sent`;
       return yield { type: "error", code: "bad_request", message };
     }
+    const queued = request.rollout && await this.#describeQueuedTags(request.order);
+    if (queued) return yield { type: "error", code: "bad_request", message: queued };
     const batch = this.#issuer.submit({ ...request, order: withSender(request.order, caller) });
     if ("code" in batch) {
       const refused = batch.code === "bad_request" ? this.#reviewTarget(request.order) : undefined;
@@ -411,6 +415,12 @@ export class RequestHandler implements ClientService {
       ];
       yield { ...reply, ...warnings.length > 0 && { warnings } };
     }
+  }
+
+  async #describeQueuedTags(order: Order): Promise<string | undefined> {
+    const sent = order.type === "unsigned" ? order : signedContent(order);
+    if (sent?.target.where === undefined || !changesHost(readBody(sent.body))) return undefined;
+    return await describeQueuedTags(sent.target, this.#options, this.#options.remote.calls);
   }
 
   /** Such members get the batch, since it may upgrade them. But they may not understand it. */

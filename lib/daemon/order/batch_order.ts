@@ -36,6 +36,7 @@ import { type Codec, count, decodeMessage, encodeMessage, row } from "../../base
 import type { Lag } from "../../base/platform/lag.ts";
 import type { OpenRecords } from "../../base/platform/records.ts";
 import type { Clock, Random, Timers } from "../../base/platform/runtime.ts";
+import { serveQueuedTags } from "../api/queued_tags.ts";
 import type { DaemonEvents } from "../events.ts";
 import { BatchQueue } from "./batch_queue.ts";
 import { Contact } from "./contact.ts";
@@ -188,6 +189,7 @@ export class BatchOrder {
       this.#rollouts.expired(batchId);
       this.queue.expired(batchId);
     });
+    serveQueuedTags(calls, { batches: node.dissemination, peers });
     calls.serve(
       WERE_UNDERWAY,
       ({ earlier, later }) => earlier.filter((id) => this.#own.wasUnderway(id, later)),

@@ -97,18 +97,25 @@ Deno.test("a batch does not wait for a member that a later change of tags brings
 
 Deno.test("a roll-out is refused while a queued change of tags would add a member to it", async () => {
   using world = await makeWorld();
-  const [a, , c] = world.daemons;
+  const [a, b, c] = world.daemons;
   await world.until(c.stop({ graceMs: 0 }), 10_000);
   const long = idIn(await world.send(a, change("long 2000000", { target: { nodes: ["c"] } })));
   await c.start();
   await world.pass(10_000);
   await move(world, "green");
-  const rollOut = (slot) => a.gcheck(`run -no-wait -batch-size 1 -target slot=${slot} staged 10`);
-  const { status, stderr } = await rollOut("green");
-  assertEquals(status, 2);
-  assertStringIncludes(stderr, "would omit c, whose change of tags is still queued");
+  const rollOut = (slot, at = b) =>
+    at.gcheck(`run -no-wait -batch-size 1 -target slot=${slot} staged 10`);
+  for (const origin of [a, b, c]) {
+    const { status, stderr } = await rollOut("green", origin);
+    assertEquals(status, 2);
+    assertStringIncludes(stderr, "would omit c, whose change of tags is still queued");
+  }
   assertEquals((await rollOut("blue")).status, 0);
   await a.gcheck(`cancel ${long}`);
   await world.pass(10_000);
+  assertEquals((await rollOut("green")).status, 0);
+  // A change that has ended is not awaited, although its tags are gone again.
+  await move(world, "blue");
+  await a.gcheck("tags set slot=green -nodes a");
   assertEquals((await rollOut("green")).status, 0);
 });
