@@ -100,7 +100,7 @@ export interface ClientSettings
   extends CommonSettings, Omit<ClientFlagSettings, CombinedField | CommonField> {
   /** For a command that `describesSchedule`: `-max-failures`, if it was given. */
   readonly haltAfter?: number;
-  /** For `deploy`: `-stage-delay`, if it was given. */
+  /** For a command that `watchesStages`: `-stage-delay`, if it was given. */
   readonly watchMs?: number | undefined;
   /** Stages, and the failures that end the roll-out; absent if all members start at once. */
   readonly rollout?: RolloutOptions;

@@ -94,7 +94,7 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
       }),
     ...(command.describesSchedule && given.has("max-failures") &&
       { haltAfter: failureCount(settings.maxFailures) }),
-    ...(command.hasDefaultStages && given.has("stage-delay") && { watchMs: settings.stageDelayMs }),
+    ...(command.watchesStages && given.has("stage-delay") && { watchMs: settings.stageDelayMs }),
     ...(given.has("server") && { namesServer: true }),
     ...(credentialFlags.length > 0 && { credentialFlags }),
     waitsForMissing: given.has("timeout"),

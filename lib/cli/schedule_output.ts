@@ -61,7 +61,7 @@ export interface ScheduleChange {
   readonly restores?: number | undefined;
   /** Whether `printDifference` has already printed `differences`. */
   readonly isDifferenceShown?: true;
-  /** The failures that caused a roll-out to be rolled back. */
+  /** The failures of a roll-out, which has printed them. */
   readonly failures?: readonly StageFailureRecord[];
   readonly dryRun?: true;
   /** Absent in a dry run. */
@@ -234,8 +234,7 @@ export function printLine(context: CommandContext, line: string): void {
 
 /** A change for people. */
 export function changeText(change: ScheduleChange, options: TextOptions): string {
-  return shownDifference(change, options) + failuresText(change.failures ?? [], options) +
-    summaryText(change, options);
+  return shownDifference(change, options) + summaryText(change, options);
 }
 
 /** The results of `-wait` for people. */

@@ -123,10 +123,8 @@ export interface Command extends CommandText {
    * Set if `-max-failures`, `-healthy` and `-drain` are settings of a schedule, not of a batch's roll-out.
    */
   readonly describesSchedule?: true;
-  /**
-   * Set if it uses stages even without `-batch-size`. `-stage-delay` is then how long it monitors a stage.
-   */
-  readonly hasDefaultStages?: true;
+  /** Set if its stages are those of a deployment. `-stage-delay` is then how long it watches a stage. */
+  readonly watchesStages?: true;
   /**
    * Set if `-cluster` may select several clusters. A `question` (a read-only command) continues if the
    * files of one cluster cannot be read. A `change` does not.

@@ -233,7 +233,7 @@ export const DEPLOY_COMMANDS = {
     completes: "files",
     onClusters: "change",
     describesSchedule: true,
-    hasDefaultStages: true,
+    watchesStages: true,
     validate: ({ given }) => checkWatchFlags(given),
     flags: {
       ...ROLLING,
@@ -290,7 +290,7 @@ export const DEPLOY_COMMANDS = {
     examples: ["rollback web", "rollback -to 4f9k2xq -yes"],
     argument: "[SCHEDULE]",
     completes: "schedules",
-    hasDefaultStages: true,
+    watchesStages: true,
     validate: ({ given }) => checkWatchFlags(given),
     flags: {
       to: {

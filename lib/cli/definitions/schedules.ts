@@ -29,7 +29,12 @@ const STAGES = {
     tradeOff: undefined,
     unset: "all members at once",
   },
-  ...shared("stage-delay"),
+  "stage-delay": {
+    ...SHARED_FLAGS["stage-delay"],
+    brief: "how long to watch every stage",
+    meaning: "With -batch-size: how long to watch each stage for failures.",
+    unset: "as for `deploy`",
+  },
 } as const;
 
 /** The flags that describe a schedule besides its checks. They are also keys of `fleet.yaml`. */
@@ -269,6 +274,7 @@ export const SCHEDULE_COMMANDS = {
     },
     permissions: { files: true },
     describesSchedule: true,
+    watchesStages: true,
     flags: { ...shared("v"), ...ASKING },
     validate({ args: [step], given, settings }) {
       checkNeededFlag(given, "stage-delay", "batch-size");
@@ -291,8 +297,8 @@ export const SCHEDULE_COMMANDS = {
       "The command shows how each schedule in the file differs from the schedule in the cluster, " +
       "and sends only the schedules that have changed. If any part of the file is invalid, " +
       "nothing is sent.\n\n" +
-      "With -batch-size, each changed schedule is tested on a few members first. If a schedule " +
-      "fails there, it is rolled back, and the remaining schedules are not changed. If the " +
+      "With -batch-size, each changed schedule is deployed in stages, as by `deploy`. If one " +
+      "fails, it is rolled back, and the remaining schedules are not changed. If the " +
       "command is interrupted, run it again to continue.",
     exitCodes: {
       ...CHANGE_EXIT_CODES,
@@ -307,6 +313,7 @@ export const SCHEDULE_COMMANDS = {
     argument: "FILE",
     completes: "files",
     onClusters: "change",
+    watchesStages: true,
     flags: {
       prune: {
         field: "prunes",

@@ -115,9 +115,9 @@ export class StepWatch {
     durationMs: number,
     isCutShort?: (passed: PassedStage) => boolean,
   ): Promise<PassedStage | undefined> {
-    const flag = this.#plan.context.settings.watchMs === undefined
-      ? "-canary-watch"
-      : "-stage-delay";
+    const { watchMs, command } = this.#plan.context.settings;
+    const isOfCanary = watchMs === undefined && ["deploy", "rollback"].includes(command);
+    const flag = isOfCanary ? "-canary-watch" : "-stage-delay";
     return watchStage(this.#running, stage, { durationMs, flag }, isCutShort);
   }
 

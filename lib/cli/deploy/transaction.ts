@@ -27,7 +27,7 @@ import type {
 import type { ContextWith } from "../commands/context.ts";
 import { apiOf, Forbidden } from "../commands/daemon_replies.ts";
 import { selectMembers } from "../commands/secrets/secret_plan.ts";
-import { printNextRuns } from "../commands/schedules/schedule_add.ts";
+import { printNextRuns } from "../commands/schedules/next_runs.ts";
 import { describeRepairs, describeResult, printFailures, printProgress } from "./deploy_output.ts";
 import { awaitFinalRun } from "./ending.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";

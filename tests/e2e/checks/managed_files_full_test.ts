@@ -174,10 +174,11 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
           });
           return node.gcheck(["apply", file, ...flags]);
         };
+        const stages = ["-batch-size=1", "-stage-delay=0s"];
         const action = `grep -q good ${at("kept")} || { echo error in line 2; exit 1; }`;
         const kept = (content: string, more = {}) =>
           equals("kept", { source: undefined, content: `a\n${content}\n`, action, ...more });
-        assertEquals((await apply({ one: kept("good") }, "-batch-size", "1")).stderr, "");
+        assertEquals((await apply({ one: kept("good") }, ...stages)).stderr, "");
         const { stderr } = await apply({ two: kept("other") }, "-dry-run");
         assertMatch(
           stderr,
@@ -192,7 +193,7 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
         );
         assertNotMatch(await shown(kept("bad")), /\+bad/);
         assertMatch(await shown(kept("bad", { secret: true }), "-diff"), /check: it is secret\n/);
-        const { stdout } = await apply({ one: kept("bad") }, "-batch-size", "1");
+        const { stdout } = await apply({ one: kept("bad") }, ...stages);
         assertMatch(stdout, /failed on .* its action ended with exit 1: .*error in line 2/);
         await node.gcheck(["schedule", "remove", "one"]);
       },

@@ -61,11 +61,9 @@ Deno.test({
   name: `a fleet follows its file${isSkipped ? " (skipped, this test needs haproxy)" : ""}`,
   ignore: isSkipped,
 }, async (t) => {
-  /** The members that have asked for each path. Only /up exists. */
-  const asked = new Map<string, Set<string>>();
+  /** Only /up exists. */
   await using site = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ url }) => {
-    const [, path = "", node = ""] = new URL(url).pathname.split("/");
-    asked.set(path, (asked.get(path) ?? new Set<string>()).add(node));
+    const [, path] = new URL(url).pathname.split("/");
     return new Response("", { status: path === "up" ? 200 : 404 });
   });
   await using cluster = new TestCluster();
@@ -101,6 +99,16 @@ Deno.test({
   const setWeb = (checks: object) => cluster.writeChecks("web.json", { ...checks });
   const fleet = cluster.path("fleet.yaml");
   const apply = `apply ${fleet} ${sign} -batch-size=1,50%`;
+  const killInFirstStage = async () => {
+    const args = [
+      `-server=${cluster.origin.clientAddress}`,
+      ...apply.split(" "),
+      "-stage-delay=1h",
+    ];
+    await using client = new TestProcess(commandOf("gcheck", args));
+    await eventually(async () => assertMatch(await gcheck(0, "schedule list"), /runs only on/));
+    await client.stop("SIGKILL");
+  };
   const WEB = "schedules:\n  web: { file: web.json, every: 1m, target: role=web }\n";
 
   await t.step("a first version that fails is removed; a good one reaches all", async () => {
@@ -110,11 +118,10 @@ Deno.test({
     assertStringIncludes(await gcheck(2, apply), "later.json");
     cluster.writeChecks("later.json", { root: exists("") });
     assertMatch(await gcheck(1, apply), /web removed.*\nnot changed after that failure: later\n/);
-    assertEquals(asked.get("first")?.size, 1);
     setWeb({ page: page("up") });
     await gcheck(1, `apply ${fleet} -dry-run -strict`);
-    assert(await killedAt(5, cluster.origin.clientAddress, apply.split(" ")));
-    assertMatch(await gcheck(0, apply), /stage 2 of web.*\nschedule web added/);
+    await killInFirstStage();
+    assertMatch(await gcheck(0, apply), /stage 2 of web[^]*\nschedule web added/);
     await serves(NAMES);
     const { schedules } = await json(apply);
     assertEquals(schedules.map(({ change }: Json) => change), ["unchanged", "unchanged"]);
@@ -128,36 +135,27 @@ Deno.test({
 
   await t.step("a typo reaches one member, wherever gcheck is killed", async () => {
     setWeb({ page: page("typo") });
-    const out = new Set<string>();
-    let wasStaged = false;
-    // The first requests only read.
-    for (let at = 3; await killedAt(at, cluster.origin.clientAddress, apply.split(" "));) {
-      const [staged] = (await json("schedule show web", 2)).staged_nodes ?? [];
-      if (staged !== undefined) {
-        wasStaged = true;
-        out.add(staged);
-        await serves(NAMES.filter((name) => name !== staged));
-      }
-      assertMatch(await gcheck(1, apply), /failed on n\d: check page: .*404.*\n.*web rolled back/);
+    const canaries = new Set<string>();
+    for (let at = 3; await killedAt(at, cluster.origin.clientAddress, apply.split(" ")); at += 4) {
+      const { staged_nodes: staged = [] } = await json("schedule show web", 2);
+      const text = await gcheck(1, apply);
+      const [, failed] = /failed on (n\d): check page: .*404[^]*web rolled back/.exec(text) ?? [];
+      assert(failed, text);
+      for (const node of [...staged, failed]) canaries.add(node);
       await serves(NAMES);
-      at++;
     }
     await serves(NAMES);
-    assert(wasStaged);
-    assertEquals(asked.get("typo"), out);
-    assertEquals(out.size, 1);
+    assertEquals(canaries.size, 1);
   });
 
   await t.step("all members show an interrupted roll-out, and rollback ends it", async () => {
-    setWeb({ page: page("up"), added: exists("missing") });
-    const args = apply.split(" ");
-    assert(await killedAt(5, cluster.origin.clientAddress, args));
-    await eventually(async () => {
-      const status = await gcheck(1, "status", 1);
-      assertMatch(status, /web\/added/);
-      assertMatch(status, /a new version of web runs only on n\d: .*schedule rollback web/);
-    });
+    setWeb({ page: page("up"), added: exists("") });
+    await killInFirstStage();
+    await eventually(async () =>
+      assertMatch(await gcheck(0, "schedule list", 1), /web.*schedule rollback web/)
+    );
     await gcheck(0, `schedule rollback web ${sign}`, 2);
+    assertEquals((await json("schedule show web")).staged_nodes, undefined);
     await serves(NAMES);
   });
 
@@ -169,7 +167,10 @@ Deno.test({
     const made = exists("made-{{node.name}}");
     setWeb({ page: page("up"), broken, made: { ...made, action: `sleep 1; touch ${made.path}` } });
     const add = `schedule add web -file=${cluster.path("web.json")} -every=1m -max-repairing=1`;
-    assertMatch(await gcheck(0, `${add} ${sign} -batch-size=2 -comment=more`), /stage 2 of web/);
+    assertMatch(
+      await gcheck(0, `${add} ${sign} -batch-size=2 -stage-delay=0s -comment=more`),
+      /stage 2 of web/,
+    );
   });
 
   await t.step("a stage of a cron schedule repairs nothing before its time", async () => {

@@ -522,11 +522,12 @@ Deno.test("the delay of apply passes only between two clusters that change", asy
     const options = schedules(["base"], { every, "batch-size": "2", "stage-delay": "1m" });
     const { status, stdout } = await gcheck(`-cluster=${clusters} apply f.json`, options);
     assertEquals(status, 0, stdout);
-    return clock.nowMs() - startMs >= 60_000;
+    // Each cluster that changes also watches its stage for that minute.
+    return Math.floor((clock.nowMs() - startMs) / 60_000);
   };
-  assertEquals([await waits("eu,us", "10s"), await waits("eu,us", "10s")], [true, false]);
+  assertEquals([await waits("eu,us", "10s"), await waits("eu,us", "10s")], [3, 0]);
   await waits("us", "5s");
-  assertEquals(await waits("eu,us", "5s"), false);
+  assertEquals(await waits("eu,us", "5s"), 1);
 });
 
 Deno.test("a silence has one id on all clusters, and the lists name each cluster", async () => {

@@ -17,9 +17,9 @@ import type { Signer } from "../../signed_submission.ts";
 import { askOrWarn, refuseMistakes, warn } from "../../safety_checks.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { ContextOf } from "../context.ts";
-import { printNextRuns } from "./schedule_add.ts";
+import { printNextRuns } from "./next_runs.ts";
 import { readCluster, writePlan } from "./schedule_plan.ts";
-import { carryOut } from "./schedule_rollout.ts";
+import { carryOut, type SendingOptions } from "./staged_change.ts";
 import { deriveContext } from "../derived_context.ts";
 import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
@@ -51,7 +51,7 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
     for (const each of mistakes) warn(context, `apply would refuse this: ${each}`);
   } else refuseMistakes(context, mistakes);
   await askOrWarn(context, describeOtherOrigins(file, steps.map(({ plan }) => plan), cluster));
-  const staged = steps.filter(({ members }) => members.length > 0);
+  const staged = steps.filter(({ isStaged }) => isStaged);
   return {
     needs: dryRun ? undefined : "admin",
     isUnchanged: steps.every(isUnchanged) && secrets?.isUnchanged !== false,
@@ -63,7 +63,11 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
       // Upload even for an unchanged schedule, since the members may have lost its artifacts.
       if (!dryRun) await uploadArtifacts(context, wanted.flatMap(({ draft }) => draft.checks));
       await secrets?.set(steps.map(({ plan }) => plan));
-      const changes = await sendSteps(context, steps, signer);
+      const changes = await sendSteps(context, steps, {
+        signer,
+        source: argument,
+        origin: file.origin,
+      });
       // A schedule that was rolled back may still use the secrets, so prune them only after a success.
       if (!changes.some(({ failures }) => failures)) await secrets?.prune();
       // Without a name, `apply` only keeps the origins of deployed schedules current.
@@ -88,8 +92,8 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
 /** On a terminal, says that no result was awaited if a schedule went to all its members at once. */
 function suggestDeploy(context: ContextOf<"apply">, steps: readonly FleetStep[]): void {
   const { dryRun, awaitsResults } = context.settings;
-  const isUntried = ({ plan: { change, next: { present } }, members }: FleetStep) =>
-    change.change !== "unchanged" && members.length === 0 && present?.timing.type === "every" &&
+  const isUntried = ({ plan: { change, next: { present } }, isStaged }: FleetStep) =>
+    change.change !== "unchanged" && !isStaged && present?.timing.type === "every" &&
     !present.job;
   if (!context.terminal || dryRun || awaitsResults || !steps.some(isUntried)) return;
   printLine(context, 'apply has not waited for results: "gcheck deploy" does, and rolls back');
@@ -103,16 +107,16 @@ function isUnchanged({ plan }: FleetStep): boolean {
 async function sendSteps(
   context: ContextOf<"apply">,
   steps: readonly FleetStep[],
-  signer: Signer | undefined,
+  options: Omit<SendingOptions, "isStaged">,
 ): Promise<ScheduleChange[]> {
-  const confirmed = await confirmUnchanged(context, steps, signer);
+  const confirmed = await confirmUnchanged(context, steps, options.signer);
   const changes: ScheduleChange[] = [];
   for (const step of steps) {
-    const { name, plan, members } = step;
+    const { name, plan, isStaged } = step;
     await printHeading(context, step);
     await step.recordOrigin?.();
     const change = confirmed.get(name) ??
-      await carryOut(plan, { members, signer }).catch((error) => {
+      await carryOut(plan, { ...options, isStaged }).catch((error) => {
         if (!(error instanceof Interrupted)) throw error;
         const pending = error.message ||
           `${name} may have been changed; repeat the command to continue`;

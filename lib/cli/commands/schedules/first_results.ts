@@ -20,7 +20,7 @@ import type { CommandContext } from "../context.ts";
 import { apiOf, repliesTo } from "../daemon_replies.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import type { Plan } from "./schedule_plan.ts";
-import { countingFailures, judgeMember, pollMs, type WrittenVersion } from "./stage_verdict.ts";
+import { countingFailures, judgeMember, pollMs, type WrittenVersion } from "./version_verdict.ts";
 
 /** With `-wait`: adds the results of the members to a change that was written, and prints them as text. */
 export async function withFirstResults(

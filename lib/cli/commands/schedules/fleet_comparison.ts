@@ -25,18 +25,19 @@ import {
   withSignature,
 } from "./schedule_plan.ts";
 import { findSchedulesToSign } from "./schedules_to_sign.ts";
-import { stagedMembers } from "./schedule_rollout.ts";
+import { needsStages } from "./schedule_rollout.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { type FleetSecrets, planFleetSecrets } from "../secrets/fleet_secrets.ts";
 import { findRecordedOrigin, recordOrigins } from "./origins.ts";
 import type { FleetFile, Wanted } from "./fleet_reader.ts";
 
-/** The change of one schedule; `members` get it in stages. */
+/** The change of one schedule. */
 export interface FleetStep {
   readonly name: string;
   readonly plan: Plan;
-  readonly members: string[];
+  /** Whether `apply` sends it in stages. */
+  readonly isStaged: boolean;
   /**
    * For a new schedule of a fleet file with a name: records its origin. To be called just before its first write,
    * so that `-prune` finds the schedule even if the command is then interrupted.
@@ -102,7 +103,7 @@ export async function compareFleet(
   const writes = bound.map((plan): FleetStep => ({
     name: plan.name,
     plan: refused.has(plan) ? withSignature(plan, signer) : plan,
-    members: isDeployed ? [] : stagedMembers(plan, cluster),
+    isStaged: !isDeployed && needsStages(plan, cluster),
   }));
   const steps = withinLimit(writes, removals, cluster).map((step): FleetStep => {
     const before = { name: step.name, target: step.plan.versions.present?.target };
@@ -152,7 +153,7 @@ function planRemoval(context: CommandContext, stored: Stored): FleetStep {
     version: current.entry!.counter + 1,
     change: "removed",
   } as const;
-  return { name, plan: { ...stored, context, change, next: {} }, members: [] };
+  return { name, plan: { ...stored, context, change, next: {} }, isStaged: false };
 }
 
 /** Compares a schedule of the file with the cluster. Raises `UsageError`. */

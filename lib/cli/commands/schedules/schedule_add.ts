@@ -2,18 +2,11 @@
  * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
  * @module
  */
-import { UnreachableError } from "../../../base/errors.ts";
-import {
-  changeStatus,
-  describeNextRuns,
-  printChange,
-  printLine,
-  type ScheduleChange,
-} from "../../schedule_output.ts";
+import { changeStatus, printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { askToContinue, refuseMistakes } from "../../safety_checks.ts";
 import { invalidChecks } from "../check_file.ts";
-import type { CommandContext, ContextWith } from "../context.ts";
+import type { ContextWith } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
 import { deriveContext } from "../derived_context.ts";
 import { readSchedule } from "./fleet_reader.ts";
@@ -30,12 +23,12 @@ import {
   type Stored,
   withSignature,
 } from "./schedule_plan.ts";
-import { carryOut, stagedMembers } from "./schedule_rollout.ts";
+import { needsStages } from "./schedule_rollout.ts";
+import { carryOut } from "./staged_change.ts";
 import { uploadArtifacts } from "../upload.ts";
 import { awaitCopies } from "./artifact_copies.ts";
 import { withFirstResults } from "./first_results.ts";
-import { describeMissingReceiver } from "../../../model/views/receiver_model.ts";
-import { apiOf } from "../daemon_replies.ts";
+import { printNextRuns } from "./next_runs.ts";
 
 /** Adds the schedule `name`. Returns the exit code. */
 export async function addSchedule(
@@ -73,9 +66,9 @@ export async function addSchedule(
     }),
     ...inChecks,
   ]);
-  const members = stagedMembers(plan, facts);
+  const isStaged = needsStages(plan, facts);
   await uploadArtifacts(context, draft.checks);
-  const change = await carryOut(plan, { members, signer });
+  const change = await carryOut(plan, { isStaged, signer, source: settings.files![0]!, origin });
   // The origin has the names of the variables, which the next version must not omit.
   const needsOrigin = read.variables?.names.length || findRecordedOrigin(cluster, name);
   if (needsOrigin && !settings.dryRun && !change.failures) {
@@ -87,24 +80,4 @@ export async function addSchedule(
   await awaitCopies(plan, change);
   const awaited = await withFirstResults(plan, change);
   return context.settings.output === "text" ? changeStatus(awaited) : printChange(context, awaited);
-}
-
-/** On a terminal, says when the written schedules run next, and whether their failures would alert nobody. */
-export async function printNextRuns(
-  context: CommandContext,
-  changes: readonly ScheduleChange[],
-): Promise<void> {
-  const names = changes.filter(({ change, dryRun }) =>
-    !dryRun && ["added", "replaced"].includes(change)
-  )
-    .map(({ schedule }) => schedule);
-  if (!context.terminal || context.settings.output !== "text" || names.length === 0) return;
-  // The change has been made, so ignore a daemon that no longer answers.
-  const all = await apiOf(context).schedules().catch((error) => {
-    if (error instanceof UnreachableError) return [];
-    throw error;
-  });
-  const written = all.filter(({ name }) => names.includes(name));
-  const nextRuns = describeNextRuns(written, context.clock.wallMs());
-  for (const line of [...nextRuns, ...describeMissingReceiver(written)]) printLine(context, line);
 }

@@ -26,7 +26,8 @@ import {
   type Stored,
   warnOfForeignVersion,
 } from "./schedule_plan.ts";
-import { carryOut, stagedMembers } from "./schedule_rollout.ts";
+import { needsStages } from "./schedule_rollout.ts";
+import { carryOut } from "./staged_change.ts";
 import { diffDefinitions } from "../../../operations/schedules/difference.ts";
 import { warn } from "../../safety_checks.ts";
 import { ADVICE_IF_UNRECOVERED } from "../../deploy/advice.ts";
@@ -46,9 +47,9 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
     );
   }
   const plan = endsStage ? planToEndStage(context, facts) : restoring(context, facts);
-  const members = stagedMembers(plan, facts);
+  const isStaged = needsStages(plan, facts);
   // A staged roll-out prints this warning itself.
-  if (members.length === 0 || context.settings.dryRun) warnOfForeignVersion(plan, signer);
+  if (!isStaged || context.settings.dryRun) warnOfForeignVersion(plan, signer);
   const id = endsStage && !context.settings.dryRun ? facts.versions.stage!.deployment : undefined;
   const view = id && (await readOpenDeployments(context)).find((it) => it.deployment.id === id);
   if (view) {
@@ -69,15 +70,10 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
   if (definition && plan.change.change !== "unchanged") {
     await warnOfChangedSecrets(context, { name, definition });
   }
-  const change = await carryOut(plan, { members, signer });
-  if (change.failures) {
-    warn(
-      context,
-      `the previous version has failed, so all members keep the current version of ${name}`,
-    );
-  }
+  const change = await carryOut(plan, { isStaged, signer, source: `schedule rollback ${name}` });
   const status = printChange(context, change);
-  const isStored = !change.failures && change.change !== "unchanged" && !context.settings.dryRun;
+  // A deployment ends the halt itself.
+  const isStored = !isStaged && change.change !== "unchanged" && !context.settings.dryRun;
   if (isStored) await resumeAfterRollback(plan, change, signer);
   return status;
 }

@@ -1,5 +1,5 @@
 /**
- * The loop over the stages of a schedule, for `deploy` and for `-batch-size`.
+ * The loop over the stages of a schedule in a deployment.
  * @module
  */
 import type { RolloutOptions } from "../../../model/progress.ts";
@@ -21,38 +21,38 @@ export interface MemberStage {
 export interface StageLoop {
   readonly order: readonly string[];
   readonly sizes: RolloutOptions;
-  /** The number of members that a percentage in `sizes` refers to. By default, that of `order`. */
-  readonly count?: number;
+  /** The number of members that a percentage in `sizes` refers to. */
+  readonly count: number;
   /** The members that have the version from an interrupted roll-out. They are the first stage. */
   readonly resumed: readonly string[];
   /** The number of the last stage that has passed, if the loop has run before. */
-  readonly passed?: number;
-  /** The members that can take part now. By default, all that remain of `order`. */
-  select?(queue: readonly string[]): Promise<readonly string[]>;
+  readonly passed: number;
+  /** The members that can take part now. */
+  select(queue: readonly string[]): Promise<readonly string[]>;
   /** Whether a member needs the version at once. A stage with such members has no others. */
-  isUrgent?(node: string): boolean;
+  isUrgent(node: string): boolean;
   /** Whether the stage that begins with this member has the size of the first one. */
-  isCanary?(node: string): boolean;
+  isCanary(node: string): boolean;
   /** `untried`: no member could try the version, so the next stage has the same size. */
   run(stage: MemberStage): Promise<"passed" | "untried" | "failed">;
 }
 
 /** Runs the stages, up to the first that fails. */
 export async function runStages(
-  { order, sizes, count, resumed, select, isUrgent, isCanary, run, passed = 0 }: StageLoop,
+  { order, sizes, count, resumed, select, isUrgent, isCanary, run, passed }: StageLoop,
 ): Promise<void> {
-  const rollout = resolveRollout(sizes, count ?? order.length);
+  const rollout = resolveRollout(sizes, count);
   let queue = order;
   while (queue.length > 0) {
-    queue = await select?.(queue) ?? queue;
+    queue = await select(queue);
     if (queue.length === 0) break;
     const earlier = queue.filter((node) => resumed.includes(node));
     let number = passed + 1;
     let size = sizeOfStage(rollout, number);
     while (size < earlier.length) size += sizeOfStage(rollout, ++number);
-    const urgent = queue.filter((node) => isUrgent?.(node));
+    const urgent = queue.filter((node) => isUrgent(node));
     const next = urgent.length > 0 ? urgent : queue;
-    if (isCanary?.(next[0]!)) size = sizeOfStage(rollout, 1);
+    if (isCanary(next[0]!)) size = sizeOfStage(rollout, 1);
     const added = earlier.length > 0 ? earlier : next.slice(0, size);
     queue = [...new Set(queue).difference(new Set(added))];
     const isLast = queue.length === 0;

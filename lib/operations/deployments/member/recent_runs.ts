@@ -161,7 +161,7 @@ export class RecentRuns {
   }
 
   /** How far a schedule is. After a restart of the daemon, that is `running` until `ensureRun` has had its effect. */
-  readPhase({ name, version }: Schedule): RunPhase {
+  readPhase({ name, version, isStaged, definition }: Schedule): RunPhase {
     const { last: ran, repairing: [repairing] } = this.of(name);
     if (repairing !== undefined) {
       return { phase: "running", activity: `it repairs check ${repairing}` };
@@ -175,7 +175,9 @@ export class RecentRuns {
         isLastServer: held.isLastServer,
       };
     }
-    return ran.provisional || ran.awaitsRepair ? { phase: "running" } : { phase: "finished", ran };
+    // A stage of a cron schedule runs no actions.
+    const awaitsRepair = ran.awaitsRepair && !(isStaged && definition.timing.type === "cron");
+    return ran.provisional || awaitsRepair ? { phase: "running" } : { phase: "finished", ran };
   }
 }
 

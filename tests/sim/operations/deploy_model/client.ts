@@ -6,6 +6,7 @@ import { Client } from "../../../../lib/daemon/api/client.ts";
 import { tryDecode } from "../../../../lib/base/msgpack_codec.ts";
 import { DEPLOYMENT, DEPLOYMENTS } from "../../../../lib/operations/deployments/record.ts";
 import { makeFileContext } from "../schedules/deploy_lab.ts";
+import { toOldStage } from "../schedules/old_stage.ts";
 import { CLIENT_PORT } from "../../simulator/daemons.ts";
 import { startCommand } from "../../simulator/gcheck.ts";
 import { SeededRandom } from "../../simulator/time.ts";
@@ -57,7 +58,8 @@ export async function startClient(
     command.hasSentCommit ||= isCommit;
     if (isCommit) command.commitMs ??= world.nowMs;
     if (asked.type === "put_entry") noteTurns(command, asked.entry, world.nowMs);
-    for await (const reply of client.request(asked, options)) {
+    const sent = command.oldStageOf ? toOldStage(asked, command.oldStageOf) : asked;
+    for await (const reply of client.request(sent, options)) {
       command.hasCommitted ||= isCommit;
       yield reply;
     }

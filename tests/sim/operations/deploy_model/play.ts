@@ -313,7 +313,10 @@ export class Player implements Estate {
   async #interruptApply(): Promise<void> {
     const { old, commands, facts } = this.trace;
     const source = { ...old, app: { ...old.app, conf: "app-9-fine" } };
-    const apply = await this.start("apply fleet.json -batch-size 1 -stage-delay 5m", source, "ada");
+    const oldStageOf = this.hosts.slice(1).map(({ member }) => member.name);
+    const command = { line: "apply fleet.json", user: "ada", source, output: [], oldStageOf };
+    commands.push({ ...command, startMs: this.world.nowMs });
+    const apply = await startClient(this, commands.at(-1)!, ++this.#clients);
     await this.world.pass(15_000);
     apply.kill();
     this.trace.applied = this.snapshot;

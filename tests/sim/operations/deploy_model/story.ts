@@ -116,7 +116,7 @@ export interface Round {
   readonly isPartial?: boolean;
   /** Whether the application's health check fails from before the command until the database restarts. */
   readonly hasHiccup?: boolean;
-  /** Whether an `apply -batch-size` of another release was interrupted before the command. */
+  /** Whether an `apply -batch-size` of 0.13.0 has left another release on one member. */
   readonly followsApply?: boolean;
   /** The deploys before the command. Each has the edits of those before it, and so has the command. */
   readonly followsCancelled?: readonly CancelledDeploy[];

@@ -37,6 +37,8 @@ export interface Command {
   readonly source: Source;
   readonly startMs: number;
   readonly output: { readonly atMs: number; readonly text: string; readonly isStderr: boolean }[];
+  /** The members of which one gets its version, as from an interrupted `apply -batch-size` of 0.13.0. */
+  readonly oldStageOf?: readonly string[];
   /** What it prints with `-o json`. */
   record?: DeployRecord;
   /** Whether it has sent its commit, and whether the cluster has confirmed that. */

@@ -1,7 +1,8 @@
-/** `deploy` after a step that cannot be rolled back, and after an interrupted `apply`. */
+/** `deploy` after a step that cannot be rolled back, and after an interrupted `apply` of 0.13.0. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { managed } from "./deploy_lab.ts";
 import { app, ask, startSite } from "./deploy_site.ts";
+import { toOldStage } from "./old_stage.ts";
 
 /** A page that works only if the release names the column. The migration is the schedule `name`. */
 async function startShop(name: "db" | "schema", { isShared = true, checks = {} } = {}) {
@@ -102,10 +103,12 @@ async function interruptApply() {
   });
   await site.install(roles("one"));
   site.write(roles("two"));
-  const apply = await site.begin("apply fleet.json -batch-size 1 -stage-delay 5m");
+  await site.run("apply fleet.json", 0, {
+    wrap: (client) => ({
+      request: (asked, options) => client.request(toOldStage(asked, ["n1", "n2"]), options),
+    }),
+  });
   await site.world.pass(3_000);
-  apply.interrupt();
-  await apply.end(130);
   assertEquals(site.versions(), "one two");
   return Object.assign(site, { roles });
 }
@@ -122,6 +125,21 @@ for (const text of ["one", "two", "three"]) {
   Deno.test(`after an interrupted apply of version two, version ${text} is deployed`, async () => {
     using site = await interruptApply();
     await (await site.deploy(site.roles(text))).end(0);
+    assertEquals(site.versions(), `${text} ${text}`);
+    assertNotMatch(await site.run("schedule show app -o json"), /staged_nodes/);
+  });
+}
+
+for (
+  const [line, text] of [
+    ["apply fleet.json -batch-size 1", "two"],
+    ["schedule rollback app -batch-size 1", "one"],
+  ]
+) {
+  Deno.test(`${line} ends an interrupted apply`, async () => {
+    using site = await interruptApply();
+    await site.run(line);
+    await site.world.pass(3_000);
     assertEquals(site.versions(), `${text} ${text}`);
     assertNotMatch(await site.run("schedule show app -o json"), /staged_nodes/);
   });

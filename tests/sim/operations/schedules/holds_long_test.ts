@@ -4,10 +4,10 @@ import { check, DaemonWorld, notifying, repaired } from "../../simulator/daemons
 
 const MINUTE = 60_000;
 
-/** Two daemons. Only n0 has a receiver, which waits for nothing; only n1 runs the schedule `web`. */
-async function started(checks: object, timing: string[] = ["-every", "24h"]) {
+/** Two daemons. Only n0 has a receiver, which by default waits for nothing; only n1 runs the schedule `web`. */
+async function started(checks: object, timing: string[] = ["-every", "24h"], notifyWaitMs = 0) {
   const world = new DaemonWorld();
-  const n0 = await world.add(undefined, { ...notifying(), notifyWaitMs: 0 });
+  const n0 = await world.add(undefined, { ...notifying(), notifyWaitMs });
   const n1 = await world.add();
   await world.pass(5_000);
   await n0.addSchedule("web", [...timing, "-nodes", "n1"], checks);
@@ -129,7 +129,8 @@ Deno.test("a silence does not hold the recovery of an alert that was sent", asyn
 });
 
 Deno.test("versions that are taken back again and again make no check flap", async () => {
-  using world = await started(check("app"));
+  // The canary fails for the seconds in which the deployment confirms that.
+  using world = await started(check("app"), undefined, 10_000);
   const { n0, n1 } = world;
   n1.break("typo");
   const file = { app: check("typo").typo };

@@ -37,7 +37,7 @@ Deno.test("a terminal has a roll-out and its repairs once, and a pipe each stage
   for (const daemon of world.daemons) daemon.break("motd");
   await n0.addSchedule("base", "-every 1m -batch-size 1 -stage-delay 5s", repaired("motd"));
   const text = await onScreen(n0, "history");
-  assertEquals(text.match(/schedule \w+|repaired/g), ["schedule added", "repaired"], text);
+  assertEquals(text.match(/schedule \w+|deployed/g), ["schedule added", "deployed"], text);
   assertMatch(text, /version 4, in 3 stages[^]* n\d, n\d, n\d/);
   assertEquals((await n0.gcheck("history")).stdout.match(/schedule staged/g).length, 3);
 

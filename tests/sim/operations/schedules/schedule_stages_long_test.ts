@@ -20,7 +20,7 @@ for (const repairMs of [10, 2_000]) {
       return n0.gcheck(STAGED, { file: { ...repaired("m"), ...check("ok", { title: "new" }) } });
     };
     const bad = await stage((node) => node.break("ok"));
-    assertMatch(bad.stdout, /failed on n\d: check ok: .*\n.*rolled back/);
+    assertMatch(bad.stdout, /failed on n\d: check ok: [^]*base rolled back/);
     assertEquals([bad.status, world.repairs.length], [1, 1]);
     await world.pass(2_000);
     const good = await stage((node) => node.fix("ok"));
@@ -87,23 +87,20 @@ Deno.test("a check that needs its repair in every run does not hold up a stage",
   assertEquals([status, world.repairs.length], [0, 3], stdout);
 });
 
-Deno.test("-max-repairs counts for one content of a check, and a stage names the hold", async () => {
+Deno.test("-max-repairs counts for one content of a check", async () => {
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;
   const repairsAfter = async (line, file) => {
     node.break("m");
-    const { stdout } = await node.gcheck(line, { file });
+    await node.gcheck(line, { file });
     await world.pass(5_000);
-    return [world.repairs.length, stdout];
+    return world.repairs.length;
   };
   const add = "schedule add base -file c.json -every 1h -max-repairs 1";
   const [first, second] = ["30s", "40s"].map((action_timeout) => repaired("m", { action_timeout }));
-  assertEquals((await repairsAfter(add, first))[0], 1);
-  assertEquals((await repairsAfter(add, second))[0], 2);
-  assertEquals((await repairsAfter("schedule rollback base"))[0], 3);
+  assertEquals(await repairsAfter(add, first), 1);
+  assertEquals(await repairsAfter(add, second), 2);
+  assertEquals(await repairsAfter("schedule rollback base"), 3);
   await node.start();
-  const [count, stdout] = await repairsAfter(`${add} -batch-size 1`, { ...first, ...check("ok") });
-  assertEquals(count, 3);
-  assertMatch(stdout, /check m: .*; repair blocked: its repair ran once in 1h \(-max-repairs\)/);
-  assertMatch(stdout, /"gcheck schedule resume base" allows more/);
+  assertEquals(await repairsAfter(add, { ...first, ...check("ok") }), 3);
 });

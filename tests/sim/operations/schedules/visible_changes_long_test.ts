@@ -133,7 +133,7 @@ Deno.test("a dropped check, a rollback and a removal name what stays on the host
   assertEquals(await left("schedule rollback app"), "/srv/blog (check blog)");
   node.break("new");
   const bad = { ...shop, ...blog, ...check("new") };
-  assertEquals(await left(`${ADD} -batch-size 1`, bad), "/srv/blog (check blog)");
+  assertEquals(await left(`${ADD} -batch-size 1`, bad), undefined);
   assertEquals(await left(`${ADD} -dry-run`, blog), "/srv/shop (check shop)");
   assertEquals(await left("schedule remove app"), "/srv/shop (check shop)");
 });
@@ -182,7 +182,7 @@ Deno.test("a rollback in stages changes one member at a time, and stops if it fa
   for (const each of world.daemons) each.machine.repairHelps = true;
   await world.pass(10 * 60_000);
   const { status, stdout } = await n0.gcheck("schedule rollback app -batch-size 1");
-  assertMatch(stdout, /stage 3 of app: .*\nschedule app rolled back/);
+  assertMatch(stdout, /stage 3 of app: [^]*\nschedule app rolled back/);
   assertEquals([status, world.repairs.length, mostAtOnce(world.repairs)], [0, 4, 1]);
 });
 

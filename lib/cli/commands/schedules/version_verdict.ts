@@ -1,10 +1,9 @@
 /**
- * Waits until the members of a stage have run a schedule's new version, and judges their results.
+ * Judges the results of a schedule's new version by the status, for `-wait`.
  * @module
  */
-import { formatDuration } from "../../../base/duration.ts";
 import { UnreachableError } from "../../../base/errors.ts";
-import { type CheckResult, isAtMostWarning } from "../../../model/check.ts";
+import { isAtMostWarning } from "../../../model/check.ts";
 import type { Definition } from "../../../operations/schedules/definition.ts";
 import { runMs } from "../../../operations/schedules/timing.ts";
 import type {
@@ -14,11 +13,8 @@ import type {
   RunState,
 } from "../../../model/views/fleet_model.ts";
 import { type CheckVerdict, judgeFleet } from "../../../model/views/fleet/fleet_verdict.ts";
-import { isUp } from "../../../model/views/read_model.ts";
-import { type ScheduleVersion, stagedVersion } from "../../../model/views/schedule_model.ts";
 import type { StageFailureRecord } from "../../../model/views/records/schedule_records.ts";
 import { describeStageFailure } from "../../../model/views/stage_failure.ts";
-import { pollUntil } from "../../poll.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
@@ -34,60 +30,8 @@ export interface WrittenVersion {
   readonly hash: string;
   /** All members that are to get it, over which `-fail-when` counts. */
   readonly members: readonly string[];
-  /** Whether a check is unchanged, and did not pass on that member before. Default: none is. */
-  isKnownFailure?(node: string, check: string): boolean;
   /** By member: the time by its own clock before which its runs do not count. */
   readonly notBeforeMs?: ReadonlyMap<string, number>;
-}
-
-/** A stage that was written. */
-export interface WrittenStage extends Omit<WrittenVersion, "hash"> {
-  /** The version of the schedule's replicated entry. */
-  readonly version: ScheduleVersion;
-  readonly nodes: readonly string[];
-}
-
-/**
- * The failures of a stage, as soon as one counts; none if all its members have passed, or if the
- * schedule was changed by someone else. It gives up if no member is decided within `-timeout` plus
- * the time that a run may take.
- */
-export async function judgeStage(
-  context: CommandContext,
-  stage: WrittenStage,
-): Promise<StageFailureRecord[]> {
-  const patienceMs = context.settings.timeoutMs + runMs(stage.definition.checks);
-  const written = { ...stage, hash: stagedVersion(stage.version).hash };
-  const open = new Set(stage.nodes);
-  const failures: StageFailureRecord[] = [];
-  const read = async (noteProgress: () => void) => {
-    const status = await apiOf(context).status();
-    const { members, schedules } = status;
-    const info = schedules.find(({ name }) => name === stage.name);
-    if (info?.version.hash !== stage.version.hash) return { status, verdict: [] };
-    const byName = new Map(members.map((member) => [member.name, member]));
-    for (const node of open) {
-      const member = byName.get(node);
-      const found = member && isUp(member)
-        ? await judgeMember(context, written, member)
-        : [{ node, reason: member?.why ?? "it is no longer a member" }];
-      if (found === undefined) continue;
-      failures.push(...found);
-      open.delete(node);
-      noteProgress();
-    }
-    const counting = countingFailures(failures, written, { ...status, schedules: [info] }, open);
-    const isDecided = counting.length > 0 || open.size === 0;
-    return { status, verdict: isDecided ? counting : undefined };
-  };
-  const { verdict } = await pollUntil(context, {
-    read,
-    isDone: ({ verdict }) => verdict !== undefined,
-    timeoutMs: patienceMs,
-    intervalMs: ({ status }) => pollMs(status),
-  });
-  const reason = `no result of the new version within ${formatDuration(patienceMs)}`;
-  return verdict ?? Array.from(open, (node) => ({ node, reason }));
 }
 
 /** The pause between two readings of the status. */
@@ -109,7 +53,7 @@ export function countingFailures(
   });
 }
 
-/** Applies `-fail-when` to the new version alone. Members in `open` or in later stages have not run it. */
+/** Applies `-fail-when` to the new version alone. Members in `open` have not run it. */
 function judgeVersion(
   { name, definition: { failWhen }, hash, members: names }: WrittenVersion,
   status: FleetStatus,
@@ -147,9 +91,7 @@ export async function judgeMember(
     ? runOf(await apiOf(context).withDetails(member, (error) => error instanceof UnreachableError))
     : summary;
   if (run === undefined || isEarly(run) || run.provisional || isRepairing) return undefined;
-  const failing = run.checks.filter(({ result }) =>
-    stopsRollout(result) && !stage.isKnownFailure?.(node, result.check)
-  );
+  const failing = run.checks.filter(({ result }) => !isAtMostWarning(result.outcome));
   if (failing.length > 0 && awaitsRepair(run, stage.definition)) return undefined;
   // A check that was waiting for a repair is shown as skipped, with no runs, until it has run.
   const isPending = ({ result, runs }: CheckState) =>
@@ -168,11 +110,6 @@ export async function judgeMember(
     const repair = repairs.findLast((each) => each.check === check);
     return { node, check, reason: describeStageFailure(result, held !== undefined, repair) };
   });
-}
-
-/** Whether a result counts against a new version. As for a batch, a warning does not. */
-export function stopsRollout({ outcome }: Pick<CheckResult, "outcome">): boolean {
-  return !isAtMostWarning(outcome);
 }
 
 /** Whether a repair is still to come. Never for a cron schedule, whose first run repairs nothing. */
