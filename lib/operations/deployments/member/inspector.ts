@@ -4,7 +4,7 @@
  * @module
  */
 import { truncateUtf8 } from "../../../base/utf8.ts";
-import { type Check, type CheckResult, isAtMostWarning } from "../../../model/check.ts";
+import { type Check, type CheckResult, isAtMostWarning, isSuccess } from "../../../model/check.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
 import { findCode } from "../../../model/outcome_code.ts";
 import { matchesTarget } from "../../../model/target.ts";
@@ -284,7 +284,9 @@ export class Inspector {
 
   /** Whether a new check only needs its action again, and that action starts nothing that could have died. */
   #isCleanUp(schedule: Schedule, { check, outcome, evidence }: JudgedResult): boolean {
-    return outcome.status === "fail" && evidence?.error === undefined &&
+    const repair = this.#runs.of(schedule.name).repairs.get(check);
+    const isInVain = repair?.action !== undefined && !isSuccess(repair.outcome);
+    return outcome.status === "fail" && evidence?.error === undefined && !isInVain &&
       this.#hasLeftNothing(schedule.name, check) && this.#compare(schedule, check) === "added";
   }
 

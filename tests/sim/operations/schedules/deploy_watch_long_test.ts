@@ -305,6 +305,16 @@ for (const every of ["1h", "5s"]) {
   });
 }
 
+Deno.test("a new check whose action exits with 0 and does not help stops at the canary", async () => {
+  using shop = await startShop(2, scripted);
+  for (const { linux } of shop.hosts) {
+    linux.programs["is-clean"] = () => 1;
+    linux.programs.sweep = () => 0;
+  }
+  const clean = { type: "command", command: "is-clean", action: "sweep" };
+  assertNotMatch(await shop.deploy({ ...scripted("one"), clean }, 1), /stage 2/);
+});
+
 Deno.test("a crash ends the wait of a drained canary, and the wait names its check", async () => {
   const role = (release) => ({
     ...scripted(release),
