@@ -87,7 +87,7 @@ export class ReleaseTrial {
       await this.deployGood(
         "systemctl restart worker && docker run -d --network none noise:1 sleep 4 && " +
           "systemctl --no-block start backup",
-        /warning: .*(?:backup\.service has failed|monitor\/page)/g,
+        /warning: .*(?:backup\.service has failed|monitor\/page).*/g,
       );
     } finally {
       await this.#hosts[0].sh("gcheck schedule remove monitor");
