@@ -53,7 +53,8 @@ export function weigh(
   for (const same of Map.groupBy(failures, nameCheck).values()) {
     const { schedule } = same[0]!;
     const changed = same.filter(({ member }) => member.part !== "observer");
-    const isTolerated = changed.length < (thresholds.get(schedule) ?? 1);
+    const threshold = thresholds.get(nameCheck(same[0]!)) ?? thresholds.get(schedule) ?? 1;
+    const isTolerated = changed.length < threshold;
     certain.push(...changed.filter(({ isNew }) => !isNew || !isTolerated));
     const seen = same.filter(({ member }) => member.part === "observer");
     const named = observers.find((each) => each.schedule === schedule)?.nodes ?? [];

@@ -75,7 +75,7 @@ export interface Situation {
   };
   /** The inspection that all members must have ended. Without it and `awaited`, they must only be present. */
   readonly round?: number | undefined;
-  /** By schedule with `-fail-when`: the number of members on which a new check must fail. */
+  /** By schedule with `-fail-when`, or by `SCHEDULE/CHECK`: the number of members on which a new check must fail. */
   readonly thresholds: ReadonlyMap<string, number>;
   /** The later steps that have work left, in their order. */
   readonly later?: readonly LaterStep[];
