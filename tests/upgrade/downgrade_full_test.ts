@@ -17,6 +17,7 @@ import { WireError } from "../../lib/base/errors.ts";
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
   "batch_inputs": "the last release does not open it",
+  "first_start": "the last release opens it only on an ephemeral node, and in the same form",
   "fleet.test_writes": "no version reads it",
 };
 
