@@ -10,6 +10,7 @@ import { createFile } from "../../base/deno/storage/new_files.ts";
 import { StagedFile } from "../../base/deno/storage/staged_file.ts";
 import { errorText, EXIT_CODE, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
+import { decodeLines } from "../../base/text_encoding.ts";
 import { describeNames, sortNames } from "../../model/views/name_list.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
@@ -158,7 +159,7 @@ async function readPublicKey(
 ): Promise<AllowedSigner | undefined> {
   try {
     const { bytes } = await readInput(path, 64 * 1024);
-    return parseAllowedSigners(new TextDecoder().decode(bytes), { source: path })[0];
+    return parseAllowedSigners(decodeLines(bytes), { source: path })[0];
   } catch (error) {
     if (error instanceof UsageError) return undefined;
     throw error;
