@@ -233,6 +233,9 @@ Deno.test("a question takes at most 4 round trips, and a change 6, on one connec
   await run([["secret set db -nodes n1", CHANGE]], {
     readInput: () => Promise.resolve({ bytes: new TextEncoder().encode("another") }),
   });
+  await run([["secret send f.json", QUESTION]], {
+    input: { ...fleetOf(1), secrets: { db: { nodes: "n1", file: "db" } } },
+  });
   await run([["secret rollback db", CHANGE], ["secret remove db", CHANGE]]);
   n2.kill();
   await world.pass(60_000);
