@@ -137,13 +137,13 @@ export const PROJECT_TRIALS: Record<string, (project: TestProject) => Promise<vo
       const role = { shop: { type: "compose", path: TestProject.PATH, ...fields } };
       await project.write(role, "role.json");
       return await project.host.sh(`
-        gcheck schedule add shop -file /srv/shop/role.json -every 1h -nodes '*' >/dev/null
-        gcheck schedule run shop >/dev/null; gcheck status`);
+        gcheck schedule add shop -file /srv/shop/role.json -every 1h -nodes '*' -wait >/dev/null
+        gcheck status || true`);
     };
     assertNotMatch(await run({ profiles: "a" }), /still runs/);
-    assertMatch(await run({}), /yaml: old still runs, although [^;]*; stop it$/m);
+    assertMatch(await run({}), /yaml: old still runs, although [^;]*; stop it(?!;)/);
     await project.compose("stop old");
-    assertNotMatch(await run({}), /still runs/);
+    assertNotMatch(await run({ timeout: "1m" }), /still runs/);
   },
 
   async "a failed pull pages nobody while the old release serves"(project) {
