@@ -19,9 +19,13 @@ export function isWithinLimit({ where }: Target, limit: string): boolean {
   return implies(parseExpression(where), parseExpression(limit), new Map());
 }
 
+/** A quote that ends the option and begins another, as in `target="a!=b" target="c!=d"`. */
+const FURTHER_OPTION = /^[^"]*[^"=~<>\s]\s*"/;
+
 /** Whether a string can be a limit in a line of the trusted keys. */
 export function isLimit(text: string): boolean {
-  return !/[\p{C}\p{Zl}\p{Zp}]|ssh-ed25519/u.test(text) && isValid(text);
+  return !/[\p{C}\p{Zl}\p{Zp}]|ssh-ed25519/u.test(text) && !FURTHER_OPTION.test(text) &&
+    isValid(text);
 }
 
 /** The limit that allows only what all of some limits allow; undefined if there are none. */

@@ -9,8 +9,8 @@ import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { mustCompile } from "../../model/target.ts";
-import { findRefusal } from "../../model/views/target_review.ts";
-import { makeRefusal } from "../safety_checks.ts";
+import { findMistake, findRefusal } from "../../model/views/target_review.ts";
+import { makeRefusal, warn } from "../safety_checks.ts";
 import { isLimit } from "../../model/target_limit.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
@@ -95,8 +95,7 @@ export async function makePlan(
   const entries = await readStoredEntries(context);
   const [survey, all] = await Promise.all([api.ask({ type: "trusted_keys" }), api.members()]);
   const { cluster = "", groups } = survey;
-  const refusal = limit && findRefusal(limit, all);
-  if (refusal) throw makeRefusal(`flag -target: ${refusal}`);
+  reviewNewLimits(context, lines, { survey, members: all });
   const known = all.filter(({ runsGossipcheck }) => runsGossipcheck);
   requireReady(known, { survey, signedBy });
   const draft = draftList({ cluster, signedBy, signers: lines, isStolen, granted, limit }, {
@@ -116,6 +115,27 @@ export async function makePlan(
   const members = known.map((member) => planMember(draft.list, member, survey));
   const plan = { ...draft, signer, lines, members, survey, entries };
   return { ...plan, affected: await listAffected(context, plan) };
+}
+
+/** Refuses a limit that excludes nobody by a typo, and warns of a doubtful one. Limits in force are not reviewed. */
+function reviewNewLimits(
+  context: Context,
+  lines: readonly AllowedSigner[],
+  { survey, members }: { readonly survey: KeySurvey; readonly members: readonly MemberInfo[] },
+): void {
+  const review = (place: string, limit: string | undefined) => {
+    if (limit === undefined) return;
+    const refusal = findRefusal(limit, members);
+    if (refusal) throw makeRefusal(`${place}: ${refusal}`);
+    const mistake = findMistake(limit, members);
+    if (mistake) warn(context, `${place}: ${mistake}`);
+  };
+  review("flag -target", context.settings.target.where);
+  const present = survey.groups.map(listSigners);
+  for (const { name, publicKey, limit } of lines) {
+    if (present.some((signers) => findSigner(signers, publicKey)?.limit === limit)) continue;
+    review(`the limit of the key ${printable(name)}`, limit);
+  }
 }
 
 function planMember(list: KeyList, info: MemberInfo, { groups }: KeySurvey): MemberPlan {

@@ -3,6 +3,7 @@ import { OLDEST_PEER } from "../../base/features.ts";
 import { VERSION } from "../../base/version.ts";
 import { checkType } from "../../checks/registry.ts";
 import { packTemplate } from "../../checks/templates/packed.ts";
+import { reviewOnMembers } from "./member_mistakes.ts";
 import { needsReview, reviewForMembers } from "./member_review.ts";
 
 const member = (name, version, tags = {}) => ({ name, version, tags, runsGossipcheck: true });
@@ -89,10 +90,12 @@ Deno.test("a section is named if it spells the name of a member otherwise", asyn
   }
 });
 
-Deno.test("a negated condition that misreads a fact gets a warning", async () => {
+Deno.test("a negated condition that misreads a fact is refused", async () => {
   const facts = { hostname: "a", default_address: "10.8.0.5" };
   const members = [{ ...member("a", OLDEST_PEER), facts }];
-  const review = (where) => reviewForMembers([check("x", onlyIf(where))], {}, members, checkType);
+  const review = async (where) =>
+    (await reviewOnMembers([check("x", onlyIf(where))], members)).filter((it) => it.isCertain)
+      .map((it) => it.message);
   assertMatch(`${await review("hostname!=a")}`, /the nearest known one is "facts.hostname"/);
   assertMatch(`${await review("facts.default_address!=10.8.0.0/24")}`, /not with a network/);
   assertEquals(await review("facts.hostname!=b, role!=db"), []);

@@ -156,7 +156,7 @@ function parseLimit(limit: string | undefined, where: string): Pick<AllowedSigne
   throw new UsageError(
     `${where} has target="${
       printable(limit)
-    }"; expected conditions as for -target, such as role!=db`,
+    }"; expected one option, with conditions as for -target, such as role!=db`,
   );
 }
 

@@ -315,3 +315,28 @@ Deno.test("a key is limited only after what it has signed for other members is s
   await must(db, "status");
   await must(db, "schedule remove backup -sign ci", { status: 2 });
 });
+
+Deno.test("a limit that excludes nobody by a typo is refused, in the file as in the flag", async () => {
+  using world = await startCluster(["ada", "ada"], { roles: ["db", "web"] });
+  const [db] = world.daemons;
+  const withOption = (option) => ({
+    text: formatKeys("ada") + formatKeys("ci").replace(" ", ` ${option} `),
+  });
+  const rows = {
+    'target="rol!=db"': /limit of the key ci: .*"role"/,
+    'target="role!=bd"': /limit of the key ci: .*"db"/,
+    'target="role!=db*"': /limit of the key ci/,
+    'target="role!=db" target="role!=lb"': /line 2 .* expected one option/,
+    'target="role!=db",from="10.0.0.1"': /line 2 .* expected one option/,
+  };
+  for (const [option, message] of Object.entries(rows)) {
+    const options = { ...withOption(option), status: 2 };
+    assertMatch((await must(db, "keys trust team -sign ada -yes", options)).stderr, message);
+  }
+  await must(db, "keys trust ada+ci -target rol!=db -sign ada -yes", { status: 2 });
+  const impossible = withOption('target="role=web,role=db"');
+  const { stderr } = await must(db, "keys trust team -sign ada -dry-run", impossible);
+  assertMatch(stderr, /warning: the limit of the key ci/);
+  assertAllTrust(world, "ada");
+  await must(db, "keys trust team -sign ada -yes", withOption('target="role!=db"'));
+});
