@@ -180,14 +180,16 @@ export class DeployTransaction {
   async #resend(): Promise<Result> {
     await this.#compared.secrets?.set();
     const storeAll = async () => {
-      for (const [index, step] of this.#steps.entries()) {
+      // No schedule changes, so their order does not matter.
+      const ends = await Promise.allSettled(this.#steps.map(({ entry }) => entry.store()));
+      for (const [index, end] of ends.entries()) {
         this.#turn = index;
-        await step.entry.store();
-        this.#pass(step);
+        if (end.status === "rejected") throw end.reason;
+        this.#pass(this.#steps[index]!);
       }
     };
     try {
-      // Both share one round trip.
+      // All share one round trip.
       const [known] = await Promise.all([
         this.#steps.length > 0 ? readOpenDeployments(this.#context, { all: true }) : [],
         storeAll(),

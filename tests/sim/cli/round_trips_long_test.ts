@@ -295,3 +295,12 @@ Deno.test("a silence for a mistyped member or tag names the nearest one", async 
     assertStringIncludes(stderr, `the nearest known one is "${nearest}"`);
   }
 });
+
+Deno.test("the round trips of a deploy without a change do not grow with its schedules", async () => {
+  using world = await DaemonWorld.of(2);
+  const far = farClient(world);
+  await far(["apply f.json", Infinity], { input: fleetOf(10) });
+  await world.pass(5_000);
+  // The first one records that the schedules now come from another file.
+  for (const most of [11, 7]) await far(["deploy g.json", most], { input: fleetOf(10) });
+});
