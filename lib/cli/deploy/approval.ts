@@ -15,7 +15,7 @@ import { planRecord, planText } from "./plan_output.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { findRefusal } from "./refusals.ts";
 import { isChange } from "./steps.ts";
-import { LACKS_SECRET, listSecretGaps } from "./secret_gaps.ts";
+import { adviseOwnDeploy, LACKS_SECRET, listSecretGaps } from "./secret_gaps.ts";
 import { findSignatureRefusal } from "./signature_refusals.ts";
 import { adviseForce } from "../../checks/language/problems.ts";
 import { makeRefusal, warn } from "../safety_checks.ts";
@@ -59,6 +59,7 @@ async function approve(
   if (output === "text") context.print(planText(compared, previews, context));
   else if (asks) context.printError(planText(compared, previews, context));
   warnOfMistakes(context, compared);
+  for (const each of adviseOwnDeploy(compared, previews)) warn(context, each);
   const refusal = await findSignatureRefusal(context, compared, previews);
   if (refusal !== undefined && !(forces && refusal.mayBeForced)) {
     const remedy = refusal.remedy + (refusal.mayBeForced ? "; -force goes on without it" : "");

@@ -140,7 +140,9 @@ export function endText(
     .map(({ schedule }) => schedule);
   const { label } = labelDeployment({ outcome: "aborted", ending, rollback });
   const notes = [
-    ...ending && (rollback || ending !== "recovered") ? [`deployment ${deployment}: ${label}`] : [],
+    ...ending && !record.stopped && (rollback || ending !== "recovered")
+      ? [`deployment ${deployment}: ${label}`]
+      : [],
     ...schedules.flatMap(({ schedule, state, result }) =>
       state && result !== "skipped"
         ? `schedule ${schedule} does not repair: ${describeState(schedule, state)}`

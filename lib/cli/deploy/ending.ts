@@ -12,6 +12,7 @@ import {
 import {
   CAUSE_MAX_BYTES,
   type Deployment,
+  isWithdrawnFrom,
   listRolledBack,
   promotesSecret,
 } from "../../operations/deployments/record.ts";
@@ -33,6 +34,7 @@ import type { DeploymentSession } from "./session.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import type { ServiceQuotes } from "../../operations/deployments/cause.ts";
 import { warn } from "../safety_checks.ts";
+import { withPartialAbort } from "../../operations/schedules/kept_versions.ts";
 
 /** The most paths in one line. */
 const PATHS_MAX = 10;
@@ -63,6 +65,7 @@ export async function abortDeployment(
     errorLine,
     failing: deployment.failing ?? failing,
     rolledBack,
+    hasReturned: undefined,
     rollbackEnd: isRepeated ? deployment.rollbackEnd : undefined,
   });
   const recoveries = new Map(known);
@@ -71,7 +74,7 @@ export async function abortDeployment(
 }
 
 /**
- * Writes what the record of an ended deployment says into the entries that still have its stages. Resolves
+ * Writes what the record of an ended or stopped deployment says into the entries that still have its stages. Resolves
  * with those entries, by schedule.
  */
 export async function closeStages(session: DeploymentSession): Promise<Map<string, WrittenEntry>> {
@@ -80,6 +83,7 @@ export async function closeStages(session: DeploymentSession): Promise<Map<strin
   for (const stored of await readStaged(session, steps.map(({ schedule }) => schedule))) {
     const { name } = stored;
     const next = applyVerdict(deployment, stored);
+    if (next === undefined) continue;
     try {
       written.set(name, await writeVersions(context, stored, next, signer));
     } catch (error) {
@@ -146,8 +150,16 @@ async function readStaged(session: DeploymentSession, names: readonly string[]):
   return staged;
 }
 
-/** The versions that the record of an ended deployment leaves of a schedule. */
-function applyVerdict(deployment: Deployment, { name, versions }: Stored): DefinitionVersions {
+/** The versions that the record of an ended or stopped deployment leaves of a schedule; undefined if it has them. */
+function applyVerdict(
+  deployment: Deployment,
+  { name, versions }: Stored,
+): DefinitionVersions | undefined {
+  if (deployment.state === "running") {
+    const nodes = versions.stage!.nodes.filter((node) => isWithdrawnFrom(deployment, name, node));
+    const stage = withPartialAbort(versions.stage!, nodes, deployment);
+    return stage === versions.stage ? undefined : { ...versions, stage };
+  }
   if (deployment.rolledBack.includes(name)) return withoutStage(versions);
   return findStep(deployment, name)!.to === undefined ? {} : withStageAsPresent(versions);
 }
@@ -158,7 +170,6 @@ export async function awaitRollback(
   { name: schedule, versions: { present, stage } }: Pick<Stored, "name" | "versions">,
   returning?: {
     readonly nodes: readonly string[];
-    readonly entry: string;
     readonly isPaused: boolean;
   },
 ): Promise<Recovery> {
@@ -174,7 +185,7 @@ export async function awaitRollback(
     if (!returning?.nodes.includes(member.node)) {
       return describeRollbackWait(progress, old(present));
     }
-    const isStaged = progress.entry !== returning.entry;
+    const isStaged = !member.report!.isAborted;
     return describeRollbackWait({ ...progress, isStaged }, old(definition));
   });
   for (const verb of ["restored", "removed"] as const) {

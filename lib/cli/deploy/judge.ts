@@ -35,6 +35,7 @@ import { type OpenFailure, spansStep } from "../../operations/deployments/open_f
 import { isStopped, mayBreakAbsent } from "../../operations/deployments/record.ts";
 import { startLookout } from "./lookout.ts";
 import { OpenFailureLog } from "./open_failure_log.ts";
+import { type KeptVersions, withoutKept } from "./kept_reports.ts";
 
 /** An inspection starts again at most this often, so that it ends even if members keep coming and going. */
 const RETURNS_MAX = 5;
@@ -81,15 +82,6 @@ export interface Obstacle {
   readonly mayReturn: boolean;
 }
 
-/** The versions that members keep from an unfinished deployment until their turn. */
-export interface KeptVersions {
-  isKept(node: string, schedule: string): boolean;
-  /** Whether a member has got this deployment's very version from the unfinished one. */
-  isAdopted(node: string, schedule: string): boolean;
-  /** Rolls them back if they fail. */
-  review(): Promise<void>;
-}
-
 /** One poll for a decision. */
 interface Inquiry extends Omit<PollOrder, "definition">, Pick<Situation, "awaited"> {
   /** Ends the poll without a decision. */
@@ -134,10 +126,8 @@ export class DeploymentJudge {
   readonly entries: Map<string, string> = new Map();
   /** As in `Situation`. */
   readonly thresholds: Map<string, number> = new Map();
-  /** As in the record. */
-  mayReturn: boolean;
-  /** Present if members keep the versions of an unfinished deployment. */
-  kept: KeptVersions | undefined;
+  /** By schedule whose members keep the version of an unfinished deployment. */
+  readonly kept: Map<string, KeptVersions> = new Map();
 
   /** `listSteps` returns the steps that have work left. */
   constructor(session: DeploymentSession, listSteps: () => readonly LaterStep[] = () => []) {
@@ -146,7 +136,6 @@ export class DeploymentJudge {
     this.#listSteps = listSteps;
     this.#session = session;
     this.#round = Math.floor(session.context.clock.wallMs());
-    this.mayReturn = !!session.deployment.mayReturn;
   }
 
   /** Whether a failure or a warning may have been put off, and must be judged before the commit. */
@@ -233,12 +222,12 @@ export class DeploymentJudge {
     return passed!.unjudged;
   }
 
-  /** Has members run the checks of a schedule, or of all. Resolves with their reports, which end at a failure. */
-  async survey(nodes: readonly string[], schedule?: string): Promise<Participant[]> {
+  /** Has members run their checks. Resolves with their reports, which end at a failure. */
+  async survey(nodes: readonly string[]): Promise<Participant[]> {
     const round = ++this.#round;
     return await awaitEach(
       this.#session,
-      { parts: assignPart(nodes, "changed"), query: { round, schedule } },
+      { parts: assignPart(nodes, "changed"), query: { round } },
       ({ report }) => {
         const isCurrent = (report!.round ?? report!.unfinished?.round) === round;
         if (isCurrent && report!.regressions.length > 0) return undefined;
@@ -252,8 +241,7 @@ export class DeploymentJudge {
 
   /** Makes a failure roll back the adopted stages too. */
   async forbidReturn(): Promise<void> {
-    if (this.mayReturn) await this.#session.write({ mayReturn: false });
-    this.mayReturn = false;
+    if (this.#session.deployment.mayReturn) await this.#session.write({ mayReturn: false });
   }
 
   /** Waits until the members of a stage have run an entry, and watches the `earlier` stages meanwhile. */
@@ -281,7 +269,6 @@ export class DeploymentJudge {
   /** Compares the changed members and the observers with their baselines. On a terminal, it asks about warnings. */
   async inspect(stage: JudgedStage, { withWarnings = false } = {}): Promise<PassedStage> {
     const { interactive, settings } = this.#session.context;
-    if (stage.ends !== "rollback") await this.kept?.review();
     const passed = (await this.#compare(stage, { withWarnings }))!;
     if (stage.ends === "rollback") return passed;
     const news = this.#notices.print(passed);
@@ -470,9 +457,10 @@ export class DeploymentJudge {
       if (ends !== "rollback") this.requireOwn(view);
       if (isOver?.(answers)) return { type: "over" } as const;
       if (answers.some(isAwaitedBack)) absentMs = clock.nowMs() - startMs;
-      const members = answers.map((each) => this.#withoutKept(each)).map((each) =>
-        each.part === "changed" ? { ...each, lastStep: this.changed.get(each.node) } : each
-      );
+      const members = answers.map((each) => withoutKept(each, { kept: this.kept, ends, ...view }))
+        .map((each) =>
+          each.part === "changed" ? { ...each, lastStep: this.changed.get(each.node) } : each
+        );
       // A member that has returned during this stage is due at the next roll call.
       const returned = members.filter(({ node, part, report }) =>
         behind.has(node) && part !== "stage" && report !== undefined
@@ -490,17 +478,6 @@ export class DeploymentJudge {
     if (!decision.mayRecover || !isPatient?.()) throw new DeploymentFailed(decision);
     await pause(RETRY_MS, timers, interrupted);
     return undefined;
-  }
-
-  /** A report without the versions that the member only keeps. They are no changes of this deployment. */
-  #withoutKept(member: Participant): Participant {
-    const { node, report } = member;
-    if (this.kept === undefined || report === undefined) return member;
-    // The checks have passed with what an adopted member has changed, so no failure is blamed on that.
-    const isProven = (schedule: string) => this.mayReturn && this.kept!.isAdopted(node, schedule);
-    const schedules = report.schedules.filter((it) => !this.kept!.isKept(node, it.schedule))
-      .map((it) => isProven(it.schedule) ? { ...it, isIrreversible: false } : it);
-    return { ...member, report: { ...report, schedules } };
   }
 }
 

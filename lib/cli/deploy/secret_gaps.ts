@@ -1,6 +1,6 @@
 /**
  * Finds the members for which a deployment would wait in vain: they lack a secret that their checks need, and
- * members that require signatures pass on no values.
+ * members that require signatures pass on no values. Also finds the new secrets that hide other failures.
  * @module
  */
 import { mayUseSecret } from "../../checks/secrets/named.ts";
@@ -9,6 +9,7 @@ import type { CommandContext } from "../commands/context.ts";
 import { askSecrets } from "../commands/secrets/secret_requests.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";
+import { describeLaterStep } from "./later_step.ts";
 
 /** Why `deploy` refuses a plan with gaps. */
 export const LACKS_SECRET = "a member lacks a secret that it needs";
@@ -37,5 +38,23 @@ export async function listSecretGaps(
       it.state === "lacking" && isNeeded(name, it.node)
     );
     return describeGaps({ ...secret, members, lostOrigin: undefined });
+  });
+}
+
+/** Names the new secrets whose lock-out would hide what an irreversible change between their users has broken. */
+export function adviseOwnDeploy(
+  { secrets }: FileComparison,
+  previews: readonly SchedulePreview[],
+): string[] {
+  return (secrets?.toStage ?? []).flatMap(({ name }) => {
+    const uses = previews.map(({ draft }) => !!draft && mayUseSecret(draft, name));
+    const [first, last] = [uses.indexOf(true), uses.lastIndexOf(true)];
+    const between = previews.find((it, at) =>
+      first < at && at < last && describeLaterStep(at, it).isIrreversible
+    );
+    if (between === undefined) return [];
+    return `schedule ${between.plan.name} makes a change that a rollback leaves, while only some ` +
+      `schedules have the new secret ${name}: a failure then rolls back all members, ` +
+      "so change the secret in a deploy of its own";
   });
 }

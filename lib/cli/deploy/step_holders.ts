@@ -44,9 +44,8 @@ export class StepHolders {
   /** The members that have answered the first plan. */
   readonly #present: ReadonlySet<string>;
   #adopted = new AdoptedStage(undefined, undefined);
-  /** What `withdraw` could not roll back. */
+  /** What `drop` could not roll back. */
   #lasting: Recovery["lasting"] = [];
-  #hasBegun = false;
 
   /** The members with the new version. */
   staged: Set<string> = new Set();
@@ -78,16 +77,6 @@ export class StepHolders {
   get changed(): string[] {
     const nodes = [...this.staged].filter((node) => !this.isAdopted(node));
     return this.#step.entry.state === "staged" ? nodes : [];
-  }
-
-  /** The members with its version. Until its turn has begun, only those that are `changed`. */
-  get tried(): string[] {
-    return this.#hasBegun && this.#step.entry.state === "staged" ? [...this.staged] : this.changed;
-  }
-
-  /** The members that have the version of an unfinished deployment now. */
-  get unfinishedOn(): string[] {
-    return this.inherited.filter((node) => this.staged.has(node) === this.isAdopted(node));
   }
 
   /** What stays on the members that have left its stage, and so report nothing of an abort. */
@@ -173,7 +162,6 @@ export class StepHolders {
   begin(): void {
     if (this.#step.entry.state === "stored") this.resumed = [];
     this.staged = new Set(this.resumed);
-    this.#hasBegun = true;
   }
 
   /** The stage in which `nodes` have a version, and the other members keep theirs. */
@@ -184,26 +172,38 @@ export class StepHolders {
     return this.#adopted.makeStage({ definition, nodes: [...nodes] });
   }
 
-  /** Returns members with its version to the one that they had. Resolves with undefined if there are none. */
-  async withdraw(
-    running: Running,
-    nodes: readonly string[],
-  ): Promise<Recovery | undefined> {
-    if (nodes.length === 0) return undefined;
-    for (const node of nodes) this.staged.delete(node);
-    const recovery = await this.#rollBack(running, nodes);
-    const earlier = this.#lasting.filter(({ node, check }) =>
-      !recovery.lasting.some((it) => it.node === node && it.check === check)
-    );
-    this.#lasting = [...earlier, ...recovery.lasting];
-    return { ...recovery, lasting: this.#lasting };
+  /** The members that have this deployment's version, and that of an unfinished one, after the record's withdrawal. */
+  listRemaining(deployment: Deployment): Record<"changed" | "inherited", string[]> {
+    const { changed, fixed } = this;
+    const isWithdrawn = (node: string) => isWithdrawnFrom(deployment, this.#step.plan.name, node);
+    return {
+      changed: changed.filter((node) => !isWithdrawn(node)),
+      inherited: this.inherited.filter((node) =>
+        isWithdrawn(node) ? deployment.mayReturn || fixed.includes(node) : !changed.includes(node)
+      ),
+    };
   }
 
-  /** As `withdraw`, but to the current version, whichever other one they have or had. */
-  async drop(running: Running, nodes: readonly string[]): Promise<Recovery | undefined> {
-    const holding = nodes.filter((node) => this.isKeeping(node) || this.staged.has(node));
-    this.#adopted.release(holding);
-    return await this.withdraw(running, holding);
+  /** Waits for the members that lose a version by the record's withdrawal. Resolves with undefined if there are none. */
+  async awaitWithdrawal(running: Running): Promise<Recovery | undefined> {
+    const { changed, inherited } = this.listRemaining(running.session.deployment);
+    const nodes = new Set([
+      ...this.changed.filter((node) => !changed.includes(node)),
+      ...this.inherited.filter((node) => !changed.includes(node) && !inherited.includes(node)),
+    ]);
+    return nodes.size > 0 ? await this.#awaitRollback(running, [...nodes], inherited) : undefined;
+  }
+
+  /** Returns members from the version of an unfinished deployment to the current one, if they have any. */
+  async drop(running: Running, members: readonly string[]): Promise<Recovery | undefined> {
+    const nodes = members.filter((node) => this.isKeeping(node));
+    if (nodes.length === 0) return undefined;
+    this.#adopted.release(nodes);
+    const stage = { ...this.makeStage(this.staged), returned: nodes };
+    await this.#step.entry.writeStage(running, stage, { mayFail: false });
+    const recovery = await this.#awaitRollback(running, nodes, []);
+    this.#lasting = [...this.#lasting, ...recovery.lasting];
+    return recovery;
   }
 
   /** A secret has only one staged value. */
@@ -221,15 +221,15 @@ export class StepHolders {
     }
   }
 
-  /** Writes the stage as it is now, and waits until the members that have lost their version have rolled back. */
-  async #rollBack(running: Running, nodes: readonly string[]): Promise<Recovery> {
-    const { name, versions } = this.#step.plan;
-    const definition = this.#step.entry.definition;
-    const stage = this.#adopted.makeStage({ definition, nodes: [...this.staged] });
-    await this.#step.entry.writeStage(running, { ...stage, returned: nodes }, { mayFail: false });
-    const { isPaused } = (await running.session.read()).entries[this.#index]!;
-    const returning = { nodes: stage.nodes, entry: this.#step.entry.current.entry!.hash, isPaused };
+  /** Waits until `nodes` have rolled back. Those that are `returning` get a kept version, and the others the current one. */
+  async #awaitRollback(
+    { session }: Running,
+    nodes: readonly string[],
+    returning: readonly string[],
+  ): Promise<Recovery> {
+    const { plan: { name, versions }, entry: { definition } } = this.#step;
+    const { isPaused } = (await session.read()).entries[this.#index]!;
     const withdrawn = { name, versions: { ...versions, stage: { definition, nodes } } };
-    return await awaitRollback(running.session, withdrawn, returning);
+    return await awaitRollback(session, withdrawn, { nodes: returning, isPaused });
   }
 }

@@ -49,21 +49,19 @@ import {
 } from "./session.ts";
 import { storeVersions } from "./stored_versions.ts";
 import { withSecretsAsStage } from "./adoption.ts";
-import { type AbortOrder, abortTransaction } from "./abort.ts";
+import { type AbortOrder, unwind } from "./unwind.ts";
 import { toFailureRecords } from "./verified_rollback.ts";
 import { describeLaterStep } from "./later_step.ts";
-import { KeptVersionWatch } from "./kept_versions.ts";
-import { returnToUnfinished } from "./return.ts";
-import { stopTransaction } from "./stop.ts";
+import { keepVersions } from "./kept_versions.ts";
+import { finish } from "./finish.ts";
 import type { DeployFailure, LaterStep } from "../../operations/deployments/judge/situation.ts";
 import {
   CAUSE_MAX_BYTES,
   type Deployment,
   hasChanges,
   isDeployed,
-  isStopped,
 } from "../../operations/deployments/record.ts";
-import { endOwnHalt, resetFailures } from "./halts.ts";
+import { resetFailures } from "./halts.ts";
 import { withLastingDamage } from "./lasting_damage.ts";
 import { describeLostVictims, listLostVictims } from "./lost_canaries.ts";
 import { listVictims } from "../../operations/deployments/failed_tries.ts";
@@ -156,10 +154,10 @@ export class DeployTransaction {
       await storeVersions(session, { ...this.#compared, plans }, known[0]?.deployment);
       await this.#takeOver(running);
       await running.judge.prepare([...changing]);
-      await this.#keepVersions(running);
+      await keepVersions(running);
       await secrets?.set();
       if (!await this.#runSteps(running)) {
-        await this.#abort(running, { from: this.#turn, cause: "no member could test a schedule" });
+        await this.#end(running, { from: this.#turn, cause: "no member could test a schedule" });
         return "incomplete";
       }
       running.judge.requireOwn(await session.read());
@@ -241,16 +239,6 @@ export class DeployTransaction {
       const verified = await verifyRecord(context, deployment);
       await writeDeployment(context, { ...verified, state: "continued" }, signer);
     }
-  }
-
-  /** Lets the members of the adopted stages keep their versions, unless those fail. */
-  async #keepVersions(running: RunningDeployment): Promise<void> {
-    const { steps, judge } = running;
-    for (const step of steps) await step.holders.keepVersions(running);
-    if (!steps.some(({ holders: { inherited } }) => inherited.length > 0)) return;
-    const watch = new KeptVersionWatch(running);
-    judge.kept = watch;
-    await watch.begin();
   }
 
   /** Resolves with false if it has stopped at a new version that no member could test. */
@@ -468,9 +456,7 @@ export class DeployTransaction {
       this.#report(error);
       const failing = new Set(error.failures.map(({ node }) => node));
       this.#noteUnfixed(running.judge.unfixed.filter(({ node }) => !failing.has(node)));
-      const order = { ...error, cause: describeCause(error.failures) };
-      if (await stopTransaction({ ...running, turn: this.#turn }, order, error.fixed)) return;
-      return await this.#abort(running, order);
+      return await this.#end(running, { ...error, cause: describeCause(error.failures) });
     }
     if (!(error instanceof EndedElsewhere || (error instanceof Overtaken && !error.isPaused))) {
       const isIdle = running.session.deployment.state === "running" &&
@@ -482,27 +468,16 @@ export class DeployTransaction {
       throw error;
     }
     this.#context.printError(`gcheck: ${printable(error.message)}\n`);
-    const { deployment } = running.session;
-    if (deployment.state === "continued" || isStopped(deployment)) return;
-    await this.#abort(running, { from: this.#turn, cause: error.message });
+    if (running.session.deployment.state === "continued") return;
+    await this.#end(running, { from: this.#turn, cause: error.message });
   }
 
-  async #abort(running: RunningDeployment, order: AbortOrder): Promise<void> {
-    if (await returnToUnfinished({ ...running, turn: this.#turn }, order)) {
-      return await this.#endOwnHalts(running.session);
-    }
-    const { secrets } = this.#compared;
+  async #end(running: RunningDeployment, order: AbortOrder): Promise<void> {
+    const unwound = await unwind({ ...running, turn: this.#turn }, order);
     const store = (steps: readonly ScheduleStep[]) => this.#store(steps);
-    await abortTransaction({ ...running, secrets, store, turn: this.#turn }, order);
+    await finish({ ...running, secrets: this.#compared.secrets, store }, unwound);
     await this.#resetFailures(running.session);
-    await this.#endOwnHalts(running.session);
     await this.#awaitFinalRuns(running.session);
-  }
-
-  async #endOwnHalts(session: DeploymentSession): Promise<void> {
-    for (const { outcome, preview } of this.#steps) {
-      if (outcome.result === "rolled_back") await endOwnHalt(session, preview);
-    }
   }
 }
 

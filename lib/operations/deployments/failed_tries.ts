@@ -175,6 +175,8 @@ export function inheritFailures(all: readonly Deployment[], deployment: Deployme
     for (const { schedule, check, nodes } of listDamage(last)) {
       if (check === undefined) continue;
       const name = nameCheck({ schedule, check });
+      // The members that have its fix must keep it in a retry too.
+      if (byCheck.get(name)?.isFixProven) continue;
       const { since = index, until = index } = byCheck.get(name) ?? {};
       const span = { since, until: Math.max(until, index), isIrreversible: true };
       byCheck.set(name, { schedule, check, nodes, ...span });

@@ -39,7 +39,7 @@ export interface OpenFailure extends ScheduleCheck, FailureSpan {
   readonly nodes: readonly string[];
   /** Whether it has ended on one of them with the fix. */
   readonly isFixProven?: boolean | undefined;
-  /** Whether a new secret may have caused it, so that it says nothing of an irreversible change. Absent in older records. */
+  /** Whether it was seen between two users of a new secret, so that it says nothing of an irreversible change. */
   readonly isMasked?: boolean | undefined;
 }
 

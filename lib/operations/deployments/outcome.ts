@@ -5,7 +5,7 @@
  */
 import type { DeploymentRecord } from "../../model/views/records/deployment_records.ts";
 import type { DeploymentHost } from "./member/host.ts";
-import { type Deployment, type DeploymentStep, isDeployed } from "./record.ts";
+import { type Deployment, type DeploymentStep, isDeployed, isStopped } from "./record.ts";
 import type { DeployRecord } from "../../model/views/records/plan_records.ts";
 
 /** If nobody has recorded the end of a rollback this long after its client has gone, nobody will. */
@@ -51,7 +51,8 @@ export function judgeRollback(deployment: Deployment): DeployRecord["ending"] {
   if (rollbackEnd === undefined) return undefined;
   if (rollbackEnd.failures.length > 0) return "not_recovered";
   const keepsStep = steps.some((step) => step.isChanged && isDeployed(deployment, step.schedule));
-  return keepsStep || rollbackEnd.lasting.length > 0 ? "changes_stay" : "recovered";
+  const keepsFix = isStopped(deployment) && !deployment.hasReturned;
+  return keepsStep || keepsFix || rollbackEnd.lasting.length > 0 ? "changes_stay" : "recovered";
 }
 
 /** Whether stages are withdrawn, and the end of their rollback is still to be recorded. */

@@ -79,7 +79,7 @@ export interface Observers {
   readonly nodes: readonly string[];
 }
 
-/** A member's abort that concerns only some members, because the others keep a fix or an unfinished version. */
+/** An abort that withdraws each of its schedules from each of its members, because the others keep a fix or an unfinished version. */
 export interface PartialAbort {
   readonly schedules: readonly string[];
   readonly nodes: readonly string[];
@@ -253,6 +253,19 @@ export function isWithdrawnFrom(
   return schedules.includes(schedule) && nodes.includes(node);
 }
 
+/** The smallest partial abort that contains both. */
+export function joinAborts(one: PartialAbort | undefined, other: PartialAbort): PartialAbort {
+  const join = (key: keyof PartialAbort) => [...new Set([...one?.[key] ?? [], ...other[key]])];
+  return { schedules: join("schedules"), nodes: join("nodes") };
+}
+
+/** The schedules that a member rolls back, in the order of the file. */
+export function listWithdrawn(deployment: Deployment | undefined, node: string): string[] {
+  return (deployment?.steps ?? []).map(({ schedule }) => schedule).filter((name) =>
+    deployment!.rolledBack.includes(name) || isWithdrawnFrom(deployment!, name, node)
+  );
+}
+
 /** Whether a schedule is not in the deployed file. */
 export function isOutside(deployment: Deployment, schedule: string): boolean {
   return findStepIndex(deployment, schedule) < 0 && !deployment.siblings?.includes(schedule);
@@ -287,9 +300,10 @@ export function isIgnored(
  * clients must end with the same password and the same port.
  */
 export function listRolledBack(deployment: Deployment, from: number): string[] {
-  const { steps, turn, rolledBack } = deployment;
+  const { steps, turn, rolledBack, partialAbort } = deployment;
+  const withdrawn = [...rolledBack, ...partialAbort?.schedules ?? []];
   const affected = new Set(
-    steps.filter(({ schedule }, at) => at >= Math.min(from, turn) || rolledBack.includes(schedule)),
+    steps.filter(({ schedule }, at) => at >= Math.min(from, turn) || withdrawn.includes(schedule)),
   );
   // The loop also visits the steps that it adds.
   for (const { schedule } of affected) {

@@ -34,6 +34,7 @@ import {
   findStepIndex,
   isDeployed,
   isWithdrawnFrom,
+  joinAborts,
   type PartialAbort,
   VERSIONS_STORED,
 } from "./record.ts";
@@ -285,8 +286,11 @@ export class DeploymentStore {
   #withPartialAbort(signed: Deployment): Deployment {
     const note = readNote(this.#notes.get(`${signed.id}//`));
     if (note === undefined || signed.state !== "running") return signed;
-    const { cause, atMs, hasReturned, rolledBack: schedules = [], failing: nodes = [] } = note;
-    return { ...signed, cause, hasReturned, endedAtMs: atMs, partialAbort: { schedules, nodes } };
+    const { atMs, rolledBack: schedules = [], failing: nodes = [] } = note;
+    const { cause = note.cause, endedAtMs = atMs } = signed;
+    const hasReturned = note.hasReturned && (signed.cause === undefined || signed.hasReturned);
+    const partialAbort = joinAborts(signed.partialAbort, { schedules, nodes });
+    return { ...signed, cause, hasReturned, endedAtMs, partialAbort };
   }
 
   #withAborts(signed: Deployment): Deployment {

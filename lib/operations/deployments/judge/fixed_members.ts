@@ -44,8 +44,8 @@ export function findFixedMembers(
     // Otherwise the fixed members themselves cause what the observers see.
     if (harms.length > 0 && !hasOtherSuspect) return undefined;
     const keepers = [...fixed].filter((it) => !mayReturnToFix(it, names.slice(0, step + 1)));
-    const isPresumed = [...fixed].every((it) => !hasEndedOldFailure(it, deployment, step));
-    return { step, nodes: keepers.map(({ node }) => node), ...isPresumed && { isPresumed } };
+    const hasEnded = [...fixed].some((it) => hasEndedOldFailure(it, deployment, step));
+    return { step, nodes: keepers.map(({ node }) => node), hasEndedOldFailure: hasEnded };
   }
   return undefined;
 }

@@ -57,8 +57,7 @@ function addFailures(
     const nodes = [...seenOn].slice(-NODES_MAX);
     const hasSpan = span !== undefined;
     const followsFix = hasSpan && reports.some((it) => isAfterFix(it, span, deployment, situation));
-    const isMasked = entry?.isMasked ||
-      mayBeLockOut(reports, { isNew: !entry }, deployment, situation);
+    const isMasked = entry?.isMasked || findSecretSpan(deployment, step) !== undefined;
     const seen = { schedule, check, nodes, ...isMasked && { isMasked } };
     switch (judgeOpenChange({ ...readFacts(failure), hasSpan, followsFix })) {
       case "opens":
@@ -75,22 +74,6 @@ function addFailures(
     }
   }
   return open;
-}
-
-/** Whether a new secret may explain the failures of a check. Members that pass without the step show that it does not. */
-function mayBeLockOut(
-  reports: readonly ReportedFailure[],
-  { isNew }: { readonly isNew: boolean },
-  deployment: Deployment,
-  { step, round, members }: Situation,
-): boolean {
-  if (!followsNewSecret(deployment, step)) return false;
-  const { nodes = [] } = deployment.observers.find((it) => it.schedule === reports[0]!.schedule) ??
-    {};
-  const lacksStep = (member: Participant) => !hasVersion(member, deployment.steps[step]!.schedule);
-  const hasRun = ({ node, report }: Participant) => nodes.includes(node) && report?.round === round;
-  return reports.some(({ member }) => lacksStep(member)) ||
-    (isNew && !members.some((member) => lacksStep(member) && hasRun(member)));
 }
 
 /**
@@ -165,11 +148,8 @@ export function finishesFirst(deployment: Deployment, step: number): boolean {
   const shared = deployment.open?.filter((it) => it.isShared && spansStep(it, step)) ?? [];
   // While an earlier step's new secret makes the checks fail, they cannot show what an irreversible change, such as
   // a migration, has broken. So one member must work again before the others get that change.
-  const isUntested = followsNewSecret(deployment, step) && shared.some((it) => it.isIrreversible) &&
+  const { since = step } = findSecretSpan(deployment, step) ?? {};
+  const isUntested = since < step && shared.some((it) => it.isIrreversible) &&
     !shared.some(({ isFixProven }) => isFixProven);
   return shared.length > 0 && !isUntested;
-}
-
-function followsNewSecret(deployment: Deployment, step: number): boolean {
-  return (findSecretSpan(deployment, step)?.since ?? step) < step;
 }

@@ -47,8 +47,8 @@ export interface LaterStep {
 
 /** The members that fail with the version before a step, and work with the step's own. */
 export interface FixedMembers {
-  /** Whether no old failure has ended, so that they only may need the version, after an irreversible change. */
-  readonly isPresumed?: boolean;
+  /** Otherwise their failure has followed an action, which a rollback may or may not undo. */
+  readonly hasEndedOldFailure: boolean;
   readonly step: number;
   readonly nodes: readonly string[];
 }

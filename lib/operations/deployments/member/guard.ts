@@ -9,14 +9,13 @@ import { matchesTarget } from "../../../model/target.ts";
 import { listChangedMembers, listInheritedMembers } from "../../schedules/kept_versions.ts";
 import { next, RECOVERY_MS } from "../next.ts";
 import type { DeployDecision, Participant } from "../judge/situation.ts";
+import { type Deployment, DEPLOYMENT_LEASE_MS, isStopped, listRolledBack } from "../record.ts";
 import {
-  type Deployment,
-  DEPLOYMENT_LEASE_MS,
-  findStepIndex,
-  isStopped,
-  listRolledBack,
-} from "../record.ts";
-import type { DeploymentReport, MemberAnswer, ReportQuery } from "../report.ts";
+  type DeploymentReport,
+  findProgress,
+  type MemberAnswer,
+  type ReportQuery,
+} from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
 import type { Reporter } from "./reporter.ts";
 import { within } from "../../../base/platform/on_abort.ts";
@@ -24,6 +23,9 @@ import { AbsenceTimer, describeLoss } from "../absences.ts";
 import { findAbsenceReason } from "./absence_reasons.ts";
 import { INSPECTION_INTERVAL_MS } from "./rounds.ts";
 import { describeCause, listFailing } from "../cause.ts";
+import { mayOutlastRollback } from "../open_failure.ts";
+import { tryDecodeVersions } from "../../schedules/versions.ts";
+import { listFixHolders, type StageHolders, widen } from "../withdrawal.ts";
 
 /** How long the members judge after the last change. */
 export const UNATTENDED_MS: number = 10 * 60_000;
@@ -79,7 +81,7 @@ export class UnattendedGuard {
     const idleMs = Math.min(lapsedMs, clock.nowMs() - this.#changingAtMs);
     if (!store.isOpen(this.#id) || idleMs > UNATTENDED_MS) return;
     const { rolledBack, partialAbort } = store.get(this.#id)!;
-    const length = rolledBack.length + (partialAbort?.nodes.length ?? 0);
+    const { length } = [...rolledBack, ...Object.values(partialAbort ?? {}).flat()];
     if (length > this.#rolledBack) this.#quietUntilMs = clock.nowMs() + ROLLBACK_MS;
     this.#rolledBack = length;
     const waitMs = Math.max(delayMs, -lapsedMs, this.#quietUntilMs - clock.nowMs());
@@ -120,32 +122,27 @@ export class UnattendedGuard {
     }
     this.#failingSinceMs ??= clock.nowMs();
     if (decision.mayRecover && clock.nowMs() - this.#failingSinceMs < RECOVERY_MS) return;
-    await this.#abort(deployment, decision, members);
+    await this.#withdraw(deployment, decision, members);
   }
 
-  async #abort(
+  async #withdraw(
     deployment: Deployment,
     { failures, from, fixed }: DeployDecision & { readonly type: "abort" },
     members: readonly Participant[],
   ): Promise<void> {
     const { store, replication, log, schedules } = this.#host;
-    const { id, steps, partialAbort } = deployment;
-    // A suspected step whose own checks fail is withdrawn too, even if a later one has the fix.
-    const failed = failures.map(({ schedule = "" }) => findStepIndex(deployment, schedule));
-    const first = Math.min(fixed?.step ?? 0, ...failed.filter((step) => step >= from));
-    const listSchedules = (first: number) => steps.slice(first).map(({ schedule }) => schedule);
-    const listUnfixed = (names: readonly string[]) => {
-      const staged = names.flatMap((name) => this.#host.catalog.findStage(name)?.nodes ?? []);
-      return members.map(({ node }) => node)
-        .filter((node) => staged.includes(node) && !fixed?.nodes.includes(node));
-    };
-    // A member that has the cause and will never get the fix can only try to go back.
-    const lacksFix = listUnfixed(listSchedules(first)).length === 0;
-    const mayStrand = fixed?.isPresumed &&
-      !steps.slice(from, first).some((it) => it.secrets.length);
-    const withdrawn = listSchedules(lacksFix || mayStrand ? Math.min(from, first) : first);
-    const unfixed = listUnfixed(withdrawn);
-    if (fixed && unfixed.length === 0) return;
+    const { id, steps } = deployment;
+    const stages = steps.map(({ schedule }) => ({
+      ...this.#readHolders(schedule),
+      hasFixed: members.some((member) => findProgress(member, schedule)?.fixed?.length),
+    }));
+    // A member that was not asked may be a keeper too. If it fails, its own guard says so.
+    const unasked = stages[fixed?.step ?? -1]?.changed
+      .filter((node) => !members.some((it) => it.node === node)) ?? [];
+    const keepers = fixed?.nodes.length ? { ...fixed, nodes: [...fixed.nodes, ...unasked] } : fixed;
+    const facts = { stages, from, causes: failures, failures, keepers, passing: [] };
+    const wider = widen(deployment, facts);
+    if (wider === undefined) return;
     await replication.refresh();
     // A renewal, a commit or another member's abort replaces the object.
     if (store.get(id) !== deployment || schedules.isStopping) return;
@@ -153,35 +150,27 @@ export class UnattendedGuard {
     log.write("warn", "deployment_aborted", `rolling back an abandoned deployment: ${cause}`, {
       id,
     });
-    if (fixed) {
-      const nodes = [...partialAbort?.nodes ?? [], ...unfixed];
-      return await store.abortPartly(id, { schedules: withdrawn, nodes }, { cause });
+    if (wider.type === "some") {
+      const hasReturned = listFixHolders(deployment, facts).flat().length === 0;
+      return await store.abortPartly(id, wider, { cause, hasReturned });
     }
-    const rolledBack = listRolledBack(deployment, from);
-    const nodes = this.#listReturning(deployment, rolledBack);
-    if (nodes.length === 0) {
-      return await store.abort(id, { failing: listFailing(failures), cause, rolledBack });
-    }
-    await store.abortPartly(id, { schedules: rolledBack, nodes }, { cause, hasReturned: true });
+    const rolledBack = listRolledBack(deployment, wider.from);
+    await store.abort(id, { failing: listFailing(failures), cause, rolledBack });
   }
 
-  /**
-   * The members that the deployment has changed, if others have the version of an unfinished one to keep. None if
-   * the failure has outlasted their return, since those versions must then be rolled back too.
-   */
-  #listReturning({ id, mayReturn, partialAbort }: Deployment, names: readonly string[]): string[] {
-    if (!mayReturn || partialAbort) return [];
-    const stages = names.flatMap((name) => this.#host.catalog.get(name)?.versions.stage ?? [])
-      .filter(({ deployment }) => deployment === id);
-    if (stages.flatMap(listInheritedMembers).length === 0) return [];
-    return [...new Set(stages.flatMap(listChangedMembers))];
+  /** Read from the entry, since this member's own view lacks a stage that is withdrawn from it. */
+  #readHolders(schedule: string): Omit<StageHolders, "hasFixed"> {
+    const { stage } = tryDecodeVersions(this.#host.catalog.entry(schedule)?.value);
+    if (stage?.deployment !== this.#id) return { changed: [], inherited: [], fixed: [] };
+    const fixed = stage.kept?.flatMap(({ nodes, fixed = nodes }) => fixed) ?? [];
+    return { changed: listChangedMembers(stage), inherited: listInheritedMembers(stage), fixed };
   }
 
   /** The members of a partial abort, except for those that have returned to a version that is still on trial. */
-  #listWithdrawn({ partialAbort, hasReturned }: Deployment): string[] {
+  #listWithdrawn({ partialAbort, mayReturn }: Deployment): string[] {
     const { schedules = [], nodes = [] } = partialAbort ?? {};
-    const stages = schedules.flatMap((name) => this.#host.catalog.get(name)?.versions.stage ?? []);
-    const onTrial = hasReturned ? stages.flatMap(listInheritedMembers) : [];
+    const onTrial = schedules.map((name) => this.#readHolders(name))
+      .flatMap(({ inherited, fixed }) => mayReturn ? inherited : fixed);
     return nodes.filter((node) => !onTrial.includes(node));
   }
 
@@ -308,13 +297,14 @@ export class UnattendedGuard {
 }
 
 /**
- * Whether a client has stopped a deployment, and has verified the result itself. If all has recovered with the version
- * of an unfinished deployment, that version is still on trial.
+ * Whether a client has stopped a deployment, and has verified the result itself. If all members have recovered, the
+ * versions that stay are still on trial, except for a fix of an outage: the others fail without it.
  */
 function isSettled(deployment: Deployment): boolean {
-  const { partialAbort, hasReturned, rollbackEnd } = deployment;
-  const isOnTrial = hasReturned && rollbackEnd?.failures.length === 0;
-  return isStopped(deployment) && !partialAbort && !isOnTrial;
+  const { partialAbort, hasReturned, rollbackEnd, open = [] } = deployment;
+  if (!isStopped(deployment)) return false;
+  if (rollbackEnd === undefined) return partialAbort === undefined;
+  return rollbackEnd.failures.length > 0 || !(hasReturned || open.some(mayOutlastRollback));
 }
 
 function hasPhase({ schedules }: DeploymentReport, phases: readonly string[]): boolean {

@@ -15,12 +15,13 @@ import type { Schedule } from "../../schedules/catalog.ts";
 import type { RepairBlock } from "../../schedules/repair_log.ts";
 import { runsAtOnce } from "../../schedules/timing.ts";
 import type { ScheduleRan } from "../../../model/views/schedule_model.ts";
-import { type Deployment, type DeploymentStep, findStepIndex } from "../record.ts";
+import { type Deployment, type DeploymentStep, findStepIndex, listWithdrawn } from "../record.ts";
 import { digestVersion } from "../../schedules/version_digest.ts";
 import type { GuardParts } from "./guard.ts";
 import { type DeploymentHost, sleep } from "./host.ts";
 import type { RecentRuns } from "./recent_runs.ts";
 import { sortByFile } from "../rollback_order.ts";
+import type { ScheduleProgress } from "../report.ts";
 
 /** The longest wait of a rollback for the earlier ones. One of them may itself need this one. */
 const ROLLBACK_WAIT_MS = 30_000;
@@ -181,8 +182,11 @@ export class StepOrder {
     const { catalog, store, members, schedules } = this.#host;
     const { rolledBack = [], failing = [] } = store.get(id) ?? {};
     const listStaged = (schedule: string) => catalog.findStage(schedule)?.nodes ?? [];
-    const earlier = rolledBack.slice(0, Math.max(0, rolledBack.indexOf(name)));
-    const others = earlier.flatMap((other) => listStaged(other).slice(0, ASKED_MAX));
+    const withdrawn = listWithdrawn(store.get(id), members.self);
+    const earlier = withdrawn.slice(0, Math.max(0, withdrawn.indexOf(name)));
+    const others = earlier.filter((other) => rolledBack.includes(other)).flatMap((other) =>
+      listStaged(other).slice(0, ASKED_MAX)
+    );
     await this.#awaitRollbacks(id, earlier, [...new Set([members.self, ...others])]);
     const takesTurns = catalog.get(name)?.definition.brakes.maxRepairing !== undefined;
     const isServing = !failing.includes(members.self) && schedules.findDrain(name) === undefined;
@@ -196,12 +200,15 @@ export class StepOrder {
     names: readonly string[],
     nodes: readonly string[],
   ): Promise<void> {
-    const { clock } = this.#host;
+    const { clock, store } = this.#host;
     if (names.length === 0) return;
+    // After a partial abort, a member may stay in the stage with the version that it had before.
+    const isDue = ({ schedule, isStaged }: ScheduleProgress) =>
+      isStaged && store.get(id)?.rolledBack.includes(schedule);
     for (const deadlineMs = clock.nowMs() + ROLLBACK_WAIT_MS; clock.nowMs() < deadlineMs;) {
       const answers = await this.#ask(nodes, { id, isChanged: true });
       const isOpen = answers.flatMap(({ report }) => report?.schedules ?? []).some((each) =>
-        names.includes(each.schedule) && (each.isStaged || each.rollback?.state === "pending")
+        names.includes(each.schedule) && (each.rollback?.state === "pending" || isDue(each))
       );
       if (!isOpen) return;
       await sleep(this.#host, POLL_MS);

@@ -35,7 +35,7 @@ import { findKeptIndex } from "../../../model/views/schedule_model.ts";
 import { hashCheck } from "../../schedules/repair_log.ts";
 import { type DeploymentHost, sleep } from "../member/host.ts";
 import type { RecentRuns } from "../member/recent_runs.ts";
-import { findStepIndex } from "../record.ts";
+import { findStepIndex, listWithdrawn } from "../record.ts";
 import { digestVersion } from "../../schedules/version_digest.ts";
 import { RollbackLog } from "./log.ts";
 import { type Neighbours, RollbackSteps } from "./steps.ts";
@@ -360,7 +360,7 @@ export class MemberRollbacks {
   }
 
   #findNeighbours({ schedule, head: { deployment: id } }: RollbackLog): Neighbours {
-    const { rolledBack = [] } = this.#host.store.get(id) ?? {};
+    const rolledBack = listWithdrawn(this.#host.store.get(id), this.#host.members.self);
     const list = (names: readonly string[]) =>
       names.flatMap((name) => this.#logs.get(name)?.log ?? [])
         .flatMap(({ head, entries }) => head.deployment === id ? entries : []);

@@ -11,7 +11,6 @@ import {
   isBad,
   isBeyond,
   listFailing,
-  mustKeepCancelled,
 } from "./queries.ts";
 import { FLAWS, type ScheduleName, SCHEDULES, TRANSITIONS } from "./story.ts";
 import { describeState, type ServiceState, type Snapshot, type Trace } from "./trace.ts";
@@ -22,11 +21,9 @@ export function* checkEnd(trace: Trace, snapshot: Snapshot): Generator<Violation
   const guarantee = commands.at(-1)!.end!.code === 0 ? 1 : 3;
   const judged = snapshot.services.filter((it) => !mayDiffer(trace, snapshot, it));
   for (const [schedule, states] of Map.groupBy(judged, (it) => it.schedule)) {
-    let ends = listEnds(trace, schedule);
-    if (trace.cancelled && ends.includes(trace.old) && !isRolledBackOnRequest(trace)) {
-      if (states.every((it) => isAsCancelled(trace, it))) continue;
-      if (mustKeepCancelled(trace)) ends = ends.filter((source) => source !== trace.old);
-    }
+    const ends = listEnds(trace, schedule);
+    const hasFailed = trace.cancelled && ends.includes(trace.old) && !isRolledBackOnRequest(trace);
+    if (hasFailed && states.every((it) => hasOwnVersion(trace, it))) continue;
     if (ends.some((source) => states.every((it) => hasFiles(trace, it, source[schedule])))) {
       continue;
     }
@@ -56,6 +53,17 @@ export function mayDiffer(trace: Trace, { serving }: Snapshot, state: ServiceSta
   const keepsFix = failsWithOldRelease(trace, node) && (serving.includes(node) || wasDown) &&
     includes(files, trace.wanted[schedule]);
   return keepsFix || keepsNewFile(state) || trace.round.outage?.stuck !== undefined;
+}
+
+/**
+ * A failed deploy after a cancelled one has no exact end. A member has the old version, the one that it had at the
+ * start, or one for which it has had a turn. Other rules demand that it serves, and that the output is true.
+ */
+function hasOwnVersion(trace: Trace, state: ServiceState): boolean {
+  const { node, schedule } = state;
+  const hasHadTurn = trace.commands.some(({ turns = {} }) => `${schedule} ${node}` in turns);
+  return isAsCancelled(trace, state) || hasFiles(trace, state, trace.old[schedule]) ||
+    (hasHadTurn && includes(state.files, trace.wanted[schedule]));
 }
 
 function isAsCancelled({ applied }: Trace, { node, schedule, files }: ServiceState): boolean {

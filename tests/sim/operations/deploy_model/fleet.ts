@@ -131,6 +131,10 @@ export function editSource(old: Source, { edits, flaw }: Round, number: number):
       app.needs = text("schema", "fails");
       schema.version = app.needs;
     },
+    "second migration": () => {
+      app.needs = text("schema", "once-renames");
+      schema.version = app.needs;
+    },
     "bad proxy": () => {
       proxy.conf = text("proxy", "sick");
     },
@@ -208,7 +212,8 @@ function listSchedules({ keys, every }: Source, story: Story): object {
   const threshold = story.hasThreshold && { "fail-when": 2 };
   // The voter has no faults, so that the quorum is never lost.
   const limit = story.limit && { [story.limit]: 1, arbiters: "n0" };
-  const hasSite = involves(story, "rename", "rename alone") || story.balancer === "random";
+  const hasSite = involves(story, "rename", "rename alone", "second migration") ||
+    story.balancer === "random";
   return {
     ...involves(story, "job") &&
       { backup: { file: "backup.json", target: "role=db", cron: "0 12 * * *", job: true } },

@@ -77,7 +77,7 @@ export function drawStory(seed: number): Story {
     ? [drawCancelled]
     : random.chance(0.7)
     ? [drawMixed]
-    : [drawCommit, drawOutsideView, drawLastingDamage];
+    : [drawCommit, drawOutsideView, drawLastingDamage, drawLaterMigration];
   const drawn: Story = {
     seed,
     size,
@@ -284,6 +284,19 @@ function drawLastingDamage(random: SeededRandom): Plot {
   const first = { edits: [], flaw, retries: 1 + random.below(2) };
   if (flaw === "new file") return { hasPlainAction: true, rounds: [first] };
   return { rounds: [first, { edits: [random.pick(["migration", "migration", "revocation"])] }] };
+}
+
+/** A migration and its release work on the canary, and then the migration fails on the next member. */
+function drawLaterMigration(random: SeededRandom): Plot {
+  const disturbances = drawDisturbances(random, [CLIENT_ENDS], 0.3);
+  const round: Round = {
+    edits: random.pick([[], ["release"], ["release", "tuning"]]),
+    flaw: "second migration",
+    disturbances,
+    staysAway: random.chance(0.6),
+    retries: Number(disturbances.length === 0 && random.chance(0.4)),
+  };
+  return { rounds: [round] };
 }
 
 /** A commit has to prune a schedule or to store a job, and its client may die in it. */

@@ -45,6 +45,9 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
   "3: a release that its migration needs outlasts a bad proxy": {
     rounds: [{ edits: ["rename"], flaw: "bad proxy" }],
   },
+  "3: the canary keeps its release if the migration fails on the next member, also in a retry": {
+    rounds: [{ edits: ["release"], flaw: "second migration", retries: 1 }],
+  },
   "3: a rollback repeats the action that has installed a bad release": {
     installer: "subscribed",
     rounds: [{ edits: [], flaw: "no start", retries: 1 }, RELEASE],

@@ -31,7 +31,7 @@ export interface Estate {
   readonly world: DaemonWorld;
   /** The first one has the database, and the others are the web servers. */
   readonly hosts: readonly FleetHost[];
-  /** By release: the member that has started it first. A `picky` one works only there. */
+  /** By release: the member that has started it first. A `picky` one works only there, as does a migration with `once`. */
   readonly pioneers: Map<string, string>;
   record(fact: object): void;
   onRestart(host: FleetHost): void;
@@ -323,6 +323,10 @@ export class FleetHost {
 
   async #migrate({ args: [version], signal }: ProgramCall): Promise<number> {
     const files = { version: version! };
+    const { pioneers } = this.#estate;
+    if (!pioneers.has(version!)) pioneers.set(version!, this.member.name);
+    // On a later member, this migration fails before it has changed anything.
+    if (hasEffect(files, "once-renames") && pioneers.get(version!) !== this.member.name) return 1;
     this.#recordStart("schema", files, () => {
       if (hasEffect(files, "renames")) this.#renamedBy = version!;
     });

@@ -214,5 +214,5 @@ export function listVictims(trace: Trace): Start[] {
       );
   });
   const firsts = Array.from(Map.groupBy(starts, ({ node }) => node).values(), ([first]) => first!);
-  return ["second member", "second proxy"].includes(flaw!) ? firsts.slice(1) : firsts;
+  return flaw!.startsWith("second ") ? firsts.slice(1) : firsts;
 }

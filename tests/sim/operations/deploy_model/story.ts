@@ -40,6 +40,7 @@ export const FLAWS = {
   "misread password": "app",
   "local database": "db",
   "bad migration": "schema",
+  "second migration": "schema",
   "bad proxy": "proxy",
   "kills its member": "app",
   "loopback": "app",

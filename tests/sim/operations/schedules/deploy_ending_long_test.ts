@@ -81,7 +81,7 @@ Deno.test("a restart of the daemons does not resolve the alert about an abandone
   deploy.interrupt();
   const listStates = () =>
     site.world.web.notifications.flatMap(({ alerts }) => alerts)
-      .filter(({ kind }) => kind === "deployment").map(({ status }) => status);
+      .filter(({ kind }) => kind === "deployment").map(({ state }) => state);
   await site.world.passUntil(() => listStates().length > 0, 120_000, 1_000);
   for (const member of site.world.daemons) {
     await member.shutDown();
