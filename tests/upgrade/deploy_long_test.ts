@@ -1,5 +1,6 @@
 /** `deploy` beside members of the last release. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
+import { eventually, TestProcess } from "../support/process.ts";
 import { NAMES, operate } from "./deploying.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, testLastRelease } from "./programs.ts";
@@ -63,3 +64,42 @@ testLastRelease("an action is watched beside members and clients of %s", async (
   await assertWatches(release, "a");
   fleet.assertAllRead();
 });
+
+testLastRelease(
+  "a deploy that %s has left unfinished fails rightly, and is finished",
+  async (release) => {
+    await using fleet = await Fleet.create(release);
+    for (const name of NAMES) await fleet.add(name, release);
+    await fleet.converged();
+    const { texts, deploy, run, upgrade } = operate(fleet);
+    const [conf, list] = ["conf", "works"].map((name) => fleet.path(`${name}-{{node.name}}`));
+    const works = { type: "command", command: `grep -qxFf ${conf} ${list}`, depends_on: "conf" };
+    const send = (text: string) => deploy(`good-${text}`, { works });
+    const allow = (node: string, ...versions: string[]) =>
+      Deno.writeTextFileSync(
+        fleet.path(`works-${node}`),
+        versions.map((it) => `good-${it}\n`).join(""),
+      );
+    for (const node of NAMES) allow(node, "one");
+    await run(send("one"), 0, release);
+    allow("a", "fix");
+    assertMatch(await run(send("fix"), 1, release), /stays on a,/);
+    await upgrade("a");
+    assertMatch(await run(send("fix"), 1), /stays on a,/);
+    assertEquals(texts(), ["good-fix", "good-one"]);
+    for (const node of NAMES) allow(node, "one", "fix", "two");
+    await run(send("fix"));
+    assertEquals(texts(), ["good-fix", "good-fix"]);
+
+    const args = [`-server=${fleet.node("b").clientAddress}`, ...send("two"), "-stage-delay=10m"];
+    await using client = new TestProcess(release.command("gcheck", args));
+    await eventually(() => assertEquals(texts().sort(), ["good-fix", "good-two"]));
+    await client.stop("SIGINT");
+    const before = texts();
+    assertMatch(await run([...send("bad"), "-batch-size=100%"], 1, CURRENT, "b"), /unfinished/);
+    assertEquals(texts(), before);
+    await run(send("two"));
+    assertEquals(texts(), ["good-two", "good-two"]);
+    fleet.assertAllRead();
+  },
+);
