@@ -13,11 +13,11 @@ Deno.test("the README has at most 220 lines", () => {
   assertLessOrEqual(read("README.md").trimEnd().split("\n").length, 220);
 });
 
-Deno.test("the manual has at most 132,000 words without the pages of types", () => {
+Deno.test("the manual has at most 125,000 words without the pages of types", () => {
   const pages = filesBelow(PROJECT, "docs")
     .filter((path) => path.endsWith(".md") && !path.startsWith("docs/reference/types/"));
   assertGreater(pages.length, 100);
-  assertLessOrEqual(countWords(pages.map(read).join("\n")), 132_000);
+  assertLessOrEqual(countWords(pages.map(read).join("\n")), 125_000);
 });
 
 Deno.test("the release notes have at most 2,500 words, and begin with highlights and the upgrade", () => {
