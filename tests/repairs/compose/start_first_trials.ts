@@ -98,6 +98,17 @@ export const START_FIRST_TRIALS: Record<string, (project: TestProject) => Promis
     assertEquals([await listWeb(project), await project.page()], ["shop:2 running", "two"]);
   },
 
+  async "start-first stops first if it would lose the data of an anonymous volume"(project) {
+    const storing = (image) => file(image, { volumes: ["/uploads"] });
+    await project.release(storing("shop:1"));
+    await project.compose("exec -T web sh -c 'echo photo >/uploads/a'");
+    const plan = await project.release(storing("shop:2"), { flags: "-dry-run" });
+    assertMatch(plan.all, /web stops first, to keep its anonymous volume \/uploads/);
+    assertMatch((await project.release(storing("shop:2"))).file, /^repaired/);
+    assertEquals(await listWeb(project), "shop:2 running");
+    assertEquals(await project.compose("exec -T web cat /uploads/a"), "photo");
+  },
+
   async "start-first leaves one generation if the daemon is killed at any step"(project) {
     const { host } = project;
     // The old container takes some seconds to stop, so that the rollback finds it running.

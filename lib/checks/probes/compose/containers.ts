@@ -14,6 +14,9 @@ import {
   toContainer,
 } from "../docker/containers.ts";
 
+/** The name that Docker gives an anonymous volume. */
+const ANONYMOUS_VOLUME = /^[0-9a-f]{64}$/;
+
 /** A container of a service. */
 export interface ComposeContainer extends DockerContainer {
   readonly project: string;
@@ -32,6 +35,8 @@ export interface ComposeContainer extends DockerContainer {
   readonly networks: ReadonlyMap<string, string>;
   /** The containers whose namespaces it joins, by id or by name. */
   readonly joins: readonly string[];
+  /** The paths of its anonymous volumes, such as those of `VOLUME` in its image. */
+  readonly anonymousVolumes: readonly string[];
   /** The Unix time of its last end. */
   readonly endedMs: number;
 }
@@ -77,6 +82,8 @@ function toComposeContainer(inspected: InspectedObject): ComposeContainer {
     joins: [NetworkMode, IpcMode, PidMode].flatMap((it) =>
       /^container:(.+)/.exec(it ?? "")?.[1] ?? []
     ),
+    anonymousVolumes: (inspected.Mounts ?? [])
+      .flatMap(({ Name = "", Destination }) => ANONYMOUS_VOLUME.test(Name) ? Destination : []),
     endedMs: Date.parse(State.FinishedAt),
     project: label("project"),
     service: label("service"),

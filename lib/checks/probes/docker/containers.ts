@@ -61,6 +61,7 @@ export interface InspectedObject {
     readonly PidMode?: string;
     readonly RestartPolicy: { readonly Name: DockerContainer["restartPolicy"] | "" };
   };
+  readonly Mounts?: readonly { readonly Name?: string; readonly Destination: string }[] | null;
   readonly NetworkSettings?: {
     readonly Networks: Readonly<Record<string, { readonly NetworkID: string }>> | null;
   };

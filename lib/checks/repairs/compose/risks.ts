@@ -39,6 +39,10 @@ export function describeRisks(
       : [],
     ...Object.entries(config.services).filter(([, service]) => wantsStartFirst(service))
       .flatMap(([name, { volumes = [], healthcheck }]) => [
+        ...containers.filter(({ service }) => service === name)
+          .flatMap(({ anonymousVolumes }) => anonymousVolumes).slice(0, 1).map((path) =>
+            `${name} stops first, to keep its anonymous volume ${path}; for start-first, mount a named volume or a tmpfs there`
+          ),
         ...volumes.some(({ type, read_only }) => type !== "tmpfs" && !read_only)
           ? [`with start-first, the old and the new ${name} write to their volumes at once`]
           : [],

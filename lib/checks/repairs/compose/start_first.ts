@@ -36,10 +36,13 @@ export function findStartFirstObstacle(service: ServiceConfig): string | undefin
   return isFixed ? "a fixed address; remove that, and reach it by its name" : undefined;
 }
 
-/** Whether new containers of a service can start beside some that run. */
+/**
+ * Whether new containers of a service can start beside some that run. Compose passes an anonymous volume on only to a
+ * container that replaces its owner.
+ */
 export function startsFirst({ config, containers, replicas, run }: ProjectService): boolean {
   return wantsStartFirst(config) && !findStartFirstObstacle(config) && !run && replicas > 0 &&
-    containers.some(({ status }) => status === "running");
+    containers.some((each) => each.status === "running" && each.anonymousVolumes.length === 0);
 }
 
 /** Whether a container was being stopped for its successors. Docker completes that stop without its client. */
