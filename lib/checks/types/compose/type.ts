@@ -86,8 +86,8 @@ const FIELDS = {
   }),
   reload_after: optional(
     listOf(NAME),
-    "Names of the checks of further files that Compose reads, such as included ones. They " +
-      "change and roll back with the project. The checks of `path`, `env_file` and `.env` are added " +
+    "Names of the checks of further files that Compose reads, such as included ones, or a service's `env_file`. They " +
+      "change and roll back with the project. The checks of `.env` and of the fields `path` and `env_file` are added " +
       "automatically. Requires `repair`.",
   ),
   restart_after: optional(
