@@ -4,6 +4,7 @@
  */
 import { resolve } from "@std/path";
 import type { ProbeContext } from "../../probe_context.ts";
+import { runDocker } from "../docker/client.ts";
 import {
   type DockerContainer,
   type InspectedObject,
@@ -39,6 +40,8 @@ export interface ComposeContainer extends DockerContainer {
   readonly anonymousVolumes: readonly string[];
   /** The Unix time of its last end. */
   readonly endedMs: number;
+  /** The manifest of its image, with the containerd store. */
+  readonly manifest: InspectedObject["ImageManifestDescriptor"];
 }
 
 /** What `readContainers` has found. */
@@ -67,6 +70,22 @@ export async function readContainers(
   };
 }
 
+/**
+ * Whether a container runs the image with this id. In the containerd store, an id also covers the record of a build,
+ * so a cached build changes it, and only the manifest stays. Rejects with `HostError`.
+ */
+export async function runsImage(
+  { image, manifest }: ComposeContainer,
+  id: string,
+  context: ProbeContext,
+): Promise<boolean> {
+  if (id === image.id || !manifest?.platform) return id === image.id;
+  const { os, architecture, variant } = manifest.platform;
+  const platform = `--platform=${[os, architecture, variant].filter(Boolean).join("/")}`;
+  const args = ["image", "inspect", platform, "--format={{.Id}}", id];
+  return (await runDocker(args, context)).stdout.trim() === manifest.digest;
+}
+
 function toComposeContainer(inspected: InspectedObject): ComposeContainer {
   const container = toContainer(inspected);
   const { HostConfig: { NetworkMode, IpcMode, PidMode }, NetworkSettings, State } = inspected;
@@ -85,6 +104,7 @@ function toComposeContainer(inspected: InspectedObject): ComposeContainer {
     anonymousVolumes: (inspected.Mounts ?? [])
       .flatMap(({ Name = "", Destination }) => ANONYMOUS_VOLUME.test(Name) ? Destination : []),
     endedMs: Date.parse(State.FinishedAt),
+    manifest: inspected.ImageManifestDescriptor,
     project: label("project"),
     service: label("service"),
     files: listComposeFiles(container),

@@ -23,7 +23,7 @@ import {
   type ServiceConfig,
   type ServiceHash,
 } from "./config.ts";
-import { type ComposeContainer, readContainers } from "./containers.ts";
+import { type ComposeContainer, readContainers, runsImage } from "./containers.ts";
 import {
   type DockerContainer,
   isInCrashLoop,
@@ -156,7 +156,7 @@ export async function readProject(
       difference: hasLostPeer(each, named, resources)
         ? "unnoticed" as const
         : compare(each, { expected: hashes.get(name), extras, applied, isApplied }),
-      hasMovedTag: image !== undefined && image !== each.image.id,
+      hasMovedTag: image !== undefined && !await runsImage(each, image, context),
       detachedFrom: findDetachment(each, [
         ...joined,
         ...named.map((it) => ({ ...it, service: it.name })),

@@ -49,6 +49,11 @@ export interface InspectedObject {
   readonly Name: string;
   readonly Created: string;
   readonly Image: string;
+  /** Only with the containerd store. */
+  readonly ImageManifestDescriptor?: {
+    readonly digest: string;
+    readonly platform?: { os: string; architecture: string; variant?: string };
+  } | null;
   readonly RestartCount: number;
   readonly Config: {
     readonly Image: string;
