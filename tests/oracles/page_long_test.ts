@@ -5,6 +5,7 @@ import { hasChromium, startBrowser } from "../support/browser.ts";
 import { TestCluster } from "../support/cluster.ts";
 import { freePort } from "../support/free_port.ts";
 import { audit, press, see, TIMEOUT_MS } from "../support/page_steps.ts";
+import { eventually } from "../support/process.ts";
 
 if (!hasChromium()) print("skipped: buttons and summaries: chromium is not installed");
 
@@ -116,10 +117,12 @@ Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() },
     await page.getByRole("status").getByText("this needs the role admin").waitFor();
     Deno.writeTextFileSync(gate, "");
     const id = page.url().split("/").at(-1);
+    const readResults = async () =>
+      JSON.parse((await cluster.origin.gcheck(["-output=json", "results", id])).stdout);
+    // A command that the cancellation kills would fail the roll-out.
+    await eventually(async () => assertEquals((await readResults()).summary.answered, 1));
     await gcheck("cancel", id);
-    const { rollout } = JSON.parse(
-      (await cluster.origin.gcheck(["-output=json", "results", id])).stdout,
-    );
+    const { rollout } = await readResults();
     assertEquals([rollout.stage, rollout.stages], [1, 2]);
   });
 
