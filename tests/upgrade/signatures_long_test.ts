@@ -52,7 +52,8 @@ testLastRelease(
     assertEquals(drained.status, 503, await drained.text());
     assertStringIncludes(await run(["run", "true"], 4), "not signed");
     Deno.writeTextFileSync(fleet.path("conf-a"), "drifted");
-    await run(["schedule", "run", "app", `-sign=${key}`]);
+    // If this is the first run since the upgrade, it would otherwise hold the check.
+    await run(["schedule", "run", "app", "-retry", `-sign=${key}`]);
     await eventually(async () => {
       assertEquals(texts(), ["good first", "good first"]);
       const status = await fleet.json("a", ["status"]);

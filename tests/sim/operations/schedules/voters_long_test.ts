@@ -217,7 +217,7 @@ Deno.test("failed repairs count on under other voters, also one that took its me
   await world.pass(2 * MINUTE);
   for (const worker of workers.slice(2)) worker.break("motd");
   await world.pass(3 * MINUTE);
-  const { haltedBy } = await shown(workers[1]);
+  const { halted_by: haltedBy } = await shown(workers[1]);
   assert(haltedBy.length === 3 && haltedBy.includes(workers[0].name));
   assertEquals(new Set(world.repairs.map(({ node }) => node)).size, 3);
 });
