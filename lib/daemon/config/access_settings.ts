@@ -28,8 +28,8 @@ export const ACCESS_SETTINGS = {
     value: GROUP,
     unset: "none",
     meaning: "A Unix group whose users may use this daemon with admin permissions. These users " +
-      "can then run any command on every member. At each start, the daemon writes a new token " +
-      "for the group to `/run/gossipcheck`.",
+      "can then run any command on every member that requires no signatures. At each start, the " +
+      "daemon writes a new token for the group to `/run/gossipcheck`.",
   },
   "cli-tls-cert": {
     field: "clientCertFile",

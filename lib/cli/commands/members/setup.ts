@@ -360,7 +360,7 @@ function describeStart(
   const what = cluster ? `the cluster ${printable(cluster)}` : "a new cluster";
   const join = `  ssh ${name} sudo gcheck join-token | sudo gcheck join`;
   const rest = requiresSignatures
-    ? " -trusted-keys FILE\nThis member requires signatures: give gcheck -sign KEYFILE."
+    ? ' -trusted-keys FILE\nThis member requires signatures: run "gcheck connect" where your key is.'
     : "\nRoot on any member can run commands on all others. To require signatures, see -trusted-keys.";
   return `${name} has started ${what}. On each other host, run:\n${join}${rest}\n`;
 }
