@@ -15,6 +15,9 @@ const UNIT_ROUTINE = [
   /^(?:Start|Stopp|Reload)(?:ed|ing) .*\.$/,
   /^\S+: (?:Deactivated successfully|Succeeded|Scheduled restart job|Consumed )/,
 ];
+/** What systemd writes after any unit has ended with an error. */
+const UNIT_EXIT =
+  /^(?:\S+: (?:Failed with result 'exit-code'|\w+ process exited, code=exited|Start request repeated)|Failed to start \S+\.service\b)/;
 
 /**
  * The line that represents the output of an action: the line with its error, or else the last line. A dry run
@@ -46,7 +49,9 @@ export function failureLine(output: string): string {
 /** The line of a journal that may explain why its service has ended; empty if there is none. */
 export function journalLine(journal: string): string {
   const isTelling = (line: string) => namesError(line) || !UNIT_ROUTINE.some((it) => it.test(line));
-  return failureLine(journal.split("\n").filter(isTelling).join("\n"));
+  const lines = journal.split("\n").filter(isTelling);
+  return failureLine(lines.filter((it) => !UNIT_EXIT.test(it)).join("\n")) ||
+    failureLine(lines.join("\n"));
 }
 
 /**

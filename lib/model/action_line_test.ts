@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { utf8Length } from "../base/utf8.ts";
-import { actionLine, cutAction } from "./action_line.ts";
+import { actionLine, cutAction, journalLine } from "./action_line.ts";
 
 const failed = (output) => ({ end: { type: "exited", code: 100 }, output, droppedBytes: 0 });
 const unpacking = (name) =>
@@ -28,4 +28,12 @@ Deno.test("a cut moves no line out of the difference of a file", () => {
   const excerpts = [{ kind: "difference", text: "+key=hunter2\n" }];
   const { output } = cutAction({ ...failed(unpacking("a")), excerpts }, 512);
   assert(!output.includes("hunter2"));
+});
+
+Deno.test("a program's last line explains its crash better than systemd's lines about the exit", () => {
+  const exit = "shop.service: Main process exited, code=exited, status=3/NOTIMPLEMENTED\n";
+  const result = (word) => `shop.service: Failed with result '${word}'.`;
+  assertEquals(journalLine(`listening\nboom\n${exit}${result("exit-code")}`), "boom");
+  assertEquals(journalLine(`${exit}${result("exit-code")}`), result("exit-code"));
+  assertEquals(journalLine(`listening\n${result("oom-kill")}`), result("oom-kill"));
 });
