@@ -269,7 +269,7 @@ export const SCHEDULE_COMMANDS = {
       resume: CHANGES_SCHEDULE,
       run: { ...OF_SCHEDULE, flags: { ...RUNNING, ...CHANGING } },
       remove: CHANGES_SCHEDULE,
-      rollback: { ...OF_SCHEDULE, flags: { ...STAGES, ...DRY_RUN, ...REPLACING } },
+      rollback: { ...OF_SCHEDULE, flags: { ...STAGES, ...FORCING, ...DRY_RUN, ...REPLACING } },
       export: { needs: "a DIRECTORY for fleet.yaml and the check files" },
     },
     permissions: { files: true },

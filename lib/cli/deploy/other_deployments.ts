@@ -4,12 +4,18 @@
  * @module
  */
 import type { WrittenEntry } from "../../daemon/api/entry_changes.ts";
+import { UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
-import { type Deployment, findStepIndex, shortenId } from "../../operations/deployments/record.ts";
+import {
+  type Deployment,
+  findStepIndex,
+  isStopped,
+  shortenId,
+} from "../../operations/deployments/record.ts";
 import type { DeploymentView } from "../../operations/deployments/report.ts";
 import { pause } from "../../base/platform/on_abort.ts";
 import type { Signer } from "../signed_submission.ts";
-import type { CommandContext } from "../commands/context.ts";
+import type { CommandContext, ContextWith } from "../commands/context.ts";
 import { failureText } from "./deploy_output.ts";
 import { abortDeployment, closeSecrets, closeStages, listStagedMembers } from "./ending.ts";
 import { DeploymentSession, readOpenDeployments, untilAnswered } from "./session.ts";
@@ -73,10 +79,11 @@ export async function awaitOtherClients(
 
 /**
  * Ends a deployment that still has stages. It rolls back the `withdrawn` schedules, and all that an abort of
- * them takes along. The schedules that had passed before them become the current versions.
+ * them takes along. The schedules that had passed before them become the current versions. Raises
+ * `UsageError` if members need what it would roll back, unless `-force` is given.
  */
 export async function endUnfinished(
-  context: CommandContext,
+  context: ContextWith<"forces">,
   shown: Deployment,
   { withdrawn, signer }: {
     readonly withdrawn: readonly string[];
@@ -84,6 +91,15 @@ export async function endUnfinished(
   },
 ): Promise<EndedDeployment> {
   const deployment = await verifyRecord(context, shown);
+  const hasFix = isStopped(deployment) && !deployment.hasReturned;
+  if (withdrawn.length > 0 && hasFix && !context.settings.forces) {
+    throw new UsageError(
+      `the old version of ${withdrawn.join(", ")} fails on the members that deployment ` +
+        `${
+          shortenId(deployment.id)
+        } has fixed: deploy a corrected version, or give -force; nothing was sent`,
+    );
+  }
   await using session = new DeploymentSession(context, signer, deployment);
   session.announce(
     `ending the unfinished deployment ${shortenId(deployment.id)}${

@@ -158,7 +158,7 @@ async function planAndRun(
  * those whose old files are being deployed. Resolves with a record for each schedule that this has written.
  */
 async function endLeftovers(
-  context: ContextWith<"forces">,
+  context: CommandContext,
   { edits, signer }: FileComparison,
 ): Promise<DeployedScheduleRecord[]> {
   const plans = edits.map(({ plan }) => plan);
@@ -172,15 +172,6 @@ async function endLeftovers(
     const withdrawn = own.filter((plan) => !hasNewDefinition(plan)).map(({ name }) => name);
     if (own.length > 0 && isLive) throw new DeploymentCollision();
     if (own.length === 0 || (withdrawn.length === 0 && deployment.state === "running")) continue;
-    const hasFix = isStopped(deployment) && !deployment.hasReturned;
-    if (withdrawn.length > 0 && hasFix && !context.settings.forces) {
-      throw new UsageError(
-        `the old version of ${withdrawn.join(", ")} fails on the members that deployment ` +
-          `${
-            shortenId(deployment.id)
-          } has fixed: deploy a corrected version, or give -force; nothing was sent`,
-      );
-    }
     const { written, recoveries } = await endUnfinished(context, deployment, { withdrawn, signer })
       .catch((error) => {
         throw error instanceof WrittenElsewhere ? new DeploymentCollision() : error;

@@ -309,7 +309,10 @@ Deno.test("the release of a migration stays where it works, if it fails on anoth
   site.webs.find((web) => web !== canary).break("health");
   await client.end(1);
   await site.world.pass(60_000);
+  assertMatch(await site.run("schedule rollback app", 2), /give -force; nothing was sent/);
   assertEquals(site.webs.filter(site.programs.page).length, 2);
+  await (await site.begin("schedule rollback app -force")).end(1);
+  assertEquals(site.versions(), "name name name");
 });
 
 Deno.test("without a client, the release of a migration stays on its canary", async () => {
