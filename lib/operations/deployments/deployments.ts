@@ -64,11 +64,10 @@ export class Deployments {
     this.#host = host;
     this.#runs = new RecentRuns(host);
     this.#order = new StepOrder(host, this.#runs, (nodes, query) => this.ask(nodes, query));
-    this.#rollbacks = new MemberRollbacks(
-      host,
-      this.#runs,
-      (id, name) => this.#order.awaitEarlierRollbacks(id, name),
-    );
+    this.#rollbacks = new MemberRollbacks(host, this.#runs, {
+      awaitTurn: (id, name) => this.#order.awaitEarlierRollbacks(id, name),
+      listRestarted: (name) => this.#watches.listRestarted(name),
+    });
     this.#watches = new Watches(host, {
       listRepaired: (name) =>
         new Set([

@@ -4,7 +4,7 @@
  * one id for each check.
  * @module
  */
-import { HostError } from "../../../base/errors.ts";
+import { HostError, ignoreHostError } from "../../../base/errors.ts";
 import { runOrder } from "../../repairs/calls.ts";
 import { planArchive } from "../../repairs/archive.ts";
 import { isProgram, type Operation } from "../../repairs/repair.ts";
@@ -143,6 +143,12 @@ export class RetainedFiles {
   reloadUnits(files: ReloadedFiles): Promise<void> {
     const reload = forFiles(RELOAD_UNITS, files);
     return runProgram(newLimits(), this.#parts, reload, "systemctl daemon-reload");
+  }
+
+  /** Lets a unit start again after a crash loop. Never rejects, since the unit may be gone. */
+  async resetStartLimit(unit: string): Promise<void> {
+    const reset = { kind: "run", command: ["systemctl", "reset-failed", "--", unit] } as const;
+    await ignoreHostError(runProgram(newLimits(), this.#parts, reset, "systemctl reset-failed"));
   }
 
   /** Reloads or restarts services now, in place of the changes that the checks `owing` wait for. */

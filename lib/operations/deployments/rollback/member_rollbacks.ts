@@ -13,6 +13,7 @@
  */
 import { HostError, ignoreHostError } from "../../../base/errors.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
+import type { WatchedWorkload } from "../../../checks/probes/workloads/watched.ts";
 import { hasRestartAction } from "../../../checks/repairs/restarts.ts";
 import {
   findManagedPath,
@@ -65,24 +66,28 @@ interface TrackedLog {
   gate?: PromiseWithResolvers<void> | undefined;
 }
 
+/** What the rollbacks need beside their node. */
+export interface RollbackParts {
+  /** Resolves when the rollback of a schedule may begin. */
+  awaitTurn(id: string, schedule: string): Promise<void>;
+  /** As in `Watches`. */
+  listRestarted(schedule: string): readonly WatchedWorkload[];
+}
+
 /** The rollback logs of one member. */
 export class MemberRollbacks {
   readonly #host: DeploymentHost;
   readonly #runs: RecentRuns;
-  readonly #awaitTurn: (id: string, schedule: string) => Promise<void>;
+  readonly #parts: RollbackParts;
   readonly #records: Records;
   /** By schedule: its newest log. */
   readonly #logs = new Map<string, TrackedLog>();
 
-  /** `awaitTurn` resolves when the rollback of a schedule may begin. Raises `StoreError`. */
-  constructor(
-    host: DeploymentHost,
-    runs: RecentRuns,
-    awaitTurn: (id: string, schedule: string) => Promise<void>,
-  ) {
+  /** Raises `StoreError`. */
+  constructor(host: DeploymentHost, runs: RecentRuns, parts: RollbackParts) {
     this.#host = host;
     this.#runs = runs;
-    this.#awaitTurn = awaitTurn;
+    this.#parts = parts;
     this.#records = host.records("deployments.undo");
     for (const log of RollbackLog.readAll(this.#records)) {
       if (log.head.state === "ended") void this.#discard(log);
@@ -267,7 +272,7 @@ export class MemberRollbacks {
     if (log.head.state === "staged") await log.move({ state: "restoring" });
     await sleep(host, 0);
     while (this.#isRepairing(log)) await sleep(host, POLL_MS);
-    if (tracked.gate) await this.#awaitTurn(log.head.deployment, name);
+    if (tracked.gate) await this.#parts.awaitTurn(log.head.deployment, name);
     for (let attempt = 0, first = version(); this.#logs.get(name) === tracked; attempt++) {
       if (host.schedules.isStopping) return;
       if (version() !== first && log.layer) return await this.#abandonReturn(tracked);
@@ -295,7 +300,9 @@ export class MemberRollbacks {
     const steps = new RollbackSteps(log, host);
     let sharers: PathSharer[];
     try {
-      if (log.head.state === "restoring") await steps.restore(this.#findNeighbours(log));
+      if (log.head.state === "restoring") {
+        await steps.restore(this.#findNeighbours(log), this.#parts.listRestarted(name));
+      }
     } finally {
       // A rollback that fails at a restart has restored its files too.
       sharers = runSharers(host, steps.restoredPaths, name);

@@ -7,6 +7,8 @@
  * allowed. The methods are safe to repeat, and reject with `HostError`.
  * @module
  */
+import type { WatchedWorkload } from "../../../checks/probes/workloads/watched.ts";
+import { hasOwnAction } from "../../../checks/repairs/traits.ts";
 import type { Check } from "../../../model/check.ts";
 import { hasSucceeded } from "../../../checks/runner/actions/ended_action.ts";
 import type { RecordedService } from "../../../checks/runner/change/states.ts";
@@ -68,8 +70,11 @@ export class RollbackSteps {
     return this.#toRestore.map(({ path }) => path!);
   }
 
-  /** Restores the files, and arranges for their actions and restarts. */
-  async restore({ earlier, later }: Neighbours): Promise<void> {
+  /** Restores the files, and arranges for their actions and restarts. The stage has `restarted` these services. */
+  async restore(
+    { earlier, later }: Neighbours,
+    restarted: readonly WatchedWorkload[],
+  ): Promise<void> {
     const { retained } = this.#host.runner;
     const old = this.#old;
     const isRestored = ({ path }: RollbackEntry) =>
@@ -102,6 +107,7 @@ export class RollbackSteps {
       await retained.reloadUnits({ restored, subscribers: listServices(toRestore) });
     }
     await this.#restart(own);
+    await this.#resetStartLimits(restarted);
     // Stored first, so that no action runs twice.
     await this.#log.move({ state: "restored" });
     this.#addToHistory(toRestore);
@@ -204,6 +210,20 @@ export class RollbackSteps {
       command,
       this.#host.runner.retained.restart(services, owing),
     );
+  }
+
+  /** A crash loop uses up the starts that systemd allows, and the restart in an action would then be refused. */
+  async #resetStartLimits(restarted: readonly WatchedWorkload[]): Promise<void> {
+    const acting = [
+      ...this.runsOld ? this.#old.filter(hasOwnAction) : [],
+      ...this.#restoredEntries.flatMap(({ restart }) => restart ?? []),
+    ].filter(({ name }) => this.#log.entries.some(({ check }) => check === name));
+    if (acting.length === 0) return;
+    // A reset also hides the failure of a unit, so a check must start that again, or show that it is down.
+    const checks = new Set([...acting, ...this.#old].map(({ name }) => name));
+    for (const { name } of restarted.filter(({ check }) => checks.has(check))) {
+      await this.#host.runner.retained.resetStartLimit(name);
+    }
   }
 
   /** A restored file needs the restart in the failed version's action, if the old version has no action for it. */

@@ -201,6 +201,24 @@ Deno.test("a stop is meant if another service takes over, or a check asks for it
   await shop.deploy({ ...scripted("three", "systemctl stop green"), off }, 0);
 });
 
+Deno.test("a restarted service takes over from no other", async () => {
+  using shop = await startShop(1);
+  await setUnits(shop, "", { worker: "ExecStart=sleep 9999" });
+  await shop.hosts[0].linux.run("systemctl start worker");
+  const role = scripted("two", "systemctl stop shop; systemctl restart worker");
+  assertMatch(await shop.deploy(role, 1), /the change has left shop.service stopped/);
+});
+
+Deno.test("the old action starts a service whose crash loop has reached the start limit", async () => {
+  using shop = await startShop(1);
+  await setUnits(shop, "Restart=always");
+  await shop.world.pass(60_000);
+  const role = scripted("early", "systemctl restart shop && sleep 2");
+  assertNotMatch(await shop.deploy(role, 1), /not recovered/);
+  const { started } = shop.hosts[0];
+  assertEquals(started.slice(-6), [...Array(5).fill("early"), "one"]);
+});
+
 Deno.test("a one-shot unit that fails only warns, unless a check names it", async () => {
   using shop = await startShop(1);
   const [{ linux }] = shop.hosts;

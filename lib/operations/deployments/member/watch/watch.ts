@@ -275,9 +275,10 @@ export class Watch {
     if (schedules.isStopping) return;
     // An operator may end anything during a maintenance.
     const isJudged = !isInMaintenance(members.self);
-    const hasStartedOther = this.#record.workloads.some((it) =>
-      isStarted(it) && !it.isOld && found.some((now) => isSameWorkload(it, now) && hasProcess(now))
-    );
+    // What has run before the change replaces nothing, although it was restarted.
+    const hasStartedOther = this.#record.workloads
+      .filter((it) => isStarted(it) && !it.isOld && !it.wasLasting)
+      .some((it) => found.some((now) => isSameWorkload(it, now) && hasProcess(now)));
     const workloads = await Promise.all(this.#record.workloads.map(async (last) => {
       if (unread.includes(last.kind)) return last;
       const { kind, name, sinceMs = readAtMs } = last;

@@ -5,6 +5,7 @@
  */
 import { encodeMessage, tryDecode } from "../../../../base/msgpack_codec.ts";
 import type { Records } from "../../../../base/platform/records.ts";
+import type { WatchedWorkload } from "../../../../checks/probes/workloads/watched.ts";
 import type { CheckResult } from "../../../../model/check.ts";
 import type { Schedule } from "../../../schedules/catalog.ts";
 import { digestVersion } from "../../../schedules/version_digest.ts";
@@ -56,6 +57,15 @@ export class Watches {
   find(name: string, { id, continues }: Deployment): Watch | undefined {
     const watch = this.#findCurrent(name);
     return watch && [id, ...continues].includes(watch.record.deployment) ? watch : undefined;
+  }
+
+  /** The system's services that the last watched version of a schedule has started, although they ran before. */
+  listRestarted(name: string): WatchedWorkload[] {
+    const known = this.#watches.get(name);
+    return (known ? readRecord(known).workloads : [])
+      .filter(({ kind, reason, wasLasting }) =>
+        kind === "service" && reason === "started" && wasLasting
+      );
   }
 
   /** As `find`, but begins a watch if there is none. */
