@@ -67,7 +67,7 @@ interface TrackedLog {
 }
 
 /** What the rollbacks need beside their node. */
-export interface RollbackParts {
+export interface MemberRollbacksParts {
   /** Resolves when the rollback of a schedule may begin. */
   awaitTurn(id: string, schedule: string): Promise<void>;
   /** As in `Watches`. */
@@ -78,13 +78,13 @@ export interface RollbackParts {
 export class MemberRollbacks {
   readonly #host: DeploymentHost;
   readonly #runs: RecentRuns;
-  readonly #parts: RollbackParts;
+  readonly #parts: MemberRollbacksParts;
   readonly #records: Records;
   /** By schedule: its newest log. */
   readonly #logs = new Map<string, TrackedLog>();
 
   /** Raises `StoreError`. */
-  constructor(host: DeploymentHost, runs: RecentRuns, parts: RollbackParts) {
+  constructor(host: DeploymentHost, runs: RecentRuns, parts: MemberRollbacksParts) {
     this.#host = host;
     this.#runs = runs;
     this.#parts = parts;
