@@ -15,7 +15,7 @@ jobs:
       - uses: actions/checkout@v7.0.1
       - uses: actions/setup-go@v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - name: Compare the tag with the version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version deno.json)"
@@ -41,7 +41,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - run: .ci/run
 

@@ -3,7 +3,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import axe from "npm:axe-core@4.14.1";
+import axe from "npm:axe-core@4.14.2";
 import type { Page } from "./browser.ts";
 
 /** The time that a step may take. */

@@ -1,5 +1,4 @@
 /** `@std/assert` from the npm package `deno-std` (MIT). @module */
-// @ts-types="./assert.d.ts"
 export {
   assert,
   assertAlmostEquals,
@@ -22,4 +21,4 @@ export {
   assertThrows,
   fail,
   unreachable,
-} from "npm:deno-std@1.4.0/assert/mod.js";
+} from "npm:deno-std@1.6.0/assert/mod.js";

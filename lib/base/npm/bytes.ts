@@ -1,3 +1,2 @@
 /** `@std/bytes` from the npm package `deno-std` (MIT). @module */
-// @ts-types="./bytes.d.ts"
-export { concat, equals, indexOfNeedle } from "npm:deno-std@1.4.0/bytes/mod.js";
+export { concat, equals, indexOfNeedle } from "npm:deno-std@1.6.0/bytes/mod.js";

@@ -3,5 +3,4 @@
  * recurses and has no length limits. `lib/base/npm/msgpack_decode.ts` decodes what a socket received.
  * @module
  */
-// @ts-types="./msgpack.d.ts"
-export { encode, type ValueMap, type ValueType } from "npm:deno-std@1.4.0/msgpack/encode.js";
+export { encode, type ValueMap, type ValueType } from "npm:deno-std@1.6.0/msgpack/encode.js";

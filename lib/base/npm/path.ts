@@ -1,5 +1,4 @@
 /** `@std/path` from the npm package `deno-std` (MIT). @module */
-// @ts-types="./path.d.ts"
 export {
   basename,
   dirname,
@@ -9,4 +8,4 @@ export {
   join,
   relative,
   resolve,
-} from "npm:deno-std@1.4.0/path/mod.js";
+} from "npm:deno-std@1.6.0/path/mod.js";

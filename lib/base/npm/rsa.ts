@@ -10,4 +10,4 @@ export {
   PKCS1_SHA384,
   PKCS1_SHA512,
   PSS,
-} from "npm:micro-rsa-dsa-dh@0.2.3/rsa.js";
+} from "npm:micro-rsa-dsa-dh@0.4.1/rsa.js";

@@ -1,3 +1,2 @@
 /** `@std/semver` from the npm package `deno-std` (MIT). @module */
-// @ts-types="./semver.d.ts"
-export { compare, tryParse } from "npm:deno-std@1.4.0/semver/mod.js";
+export { compare, tryParse } from "npm:deno-std@1.6.0/semver/mod.js";

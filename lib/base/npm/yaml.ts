@@ -23,4 +23,4 @@ export {
   type SequenceEvent,
   strTag,
   YAMLException,
-} from "npm:js-yaml@5.7.0";
+} from "npm:js-yaml@5.7.1";

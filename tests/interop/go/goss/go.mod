@@ -1,11 +1,11 @@
 module gossipcheck/tests/goss
 
-go 1.25.0
+go 1.27.0
 
 require (
 	github.com/Masterminds/sprig/v3 v3.3.0
-	github.com/antchfx/xmlquery v1.5.1
-	github.com/antchfx/xpath v1.3.6
+	github.com/antchfx/xmlquery v1.6.0
+	github.com/antchfx/xpath v1.4.1
 	github.com/goss-org/goss v0.4.9
 )
 

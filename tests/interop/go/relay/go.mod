@@ -1,3 +1,3 @@
 module gossipcheck/tests/relay
 
-go 1.25.0
+go 1.27.0
