@@ -55,6 +55,25 @@ dockerTest("the watch follows reloads, exits and the health of containers", asyn
     assertMatch(text, /app.service ended with exit 0/);
   });
 
+  const asUser = "setpriv --reuid 1500 --regid 1500 --clear-groups " +
+    "env XDG_RUNTIME_DIR=/run/user/1500 systemctl --user";
+  for (const [kind, systemctl] of [["system", "systemctl"], ["user", asUser]]) {
+    await t.step(`a ${kind} service that has reached its start limit is rolled back`, async () => {
+      const unit = "[Unit]\nStartLimitIntervalSec=1h\n" +
+        `[Service]\nExecStart=/bin/sh /srv/${kind}\nRestart=always\n`;
+      const runtime = "[Service]\nPAMName=\nEnvironment=XDG_RUNTIME_DIR=/run/user/%i\n";
+      await host.sh(
+        writeFile(`/etc/systemd/${kind}/quick.service`, unit) +
+          writeFile("/etc/systemd/system/user@.service.d/runtime.conf", runtime) +
+          "id app || useradd -m -U -u 1500 app; systemctl daemon-reload; systemctl restart user@1500",
+      );
+      const restart = `${systemctl} restart quick && sleep 3`;
+      await deploy(kind, "exec sleep 900", restart, { watch: "0s" });
+      assertNotMatch(await deploy(kind, "exit 3", restart, { code: 1 }), /not recovered/);
+      await host.sh(`${systemctl} is-active quick`);
+    });
+  }
+
   const run = "docker rm -f web; docker run -d --name web --network none --health-interval 1s " +
     '--health-retries 1 --health-cmd "$(cat /srv/web)" app:1';
   await t.step("a container that the release makes unhealthy fails", async () => {

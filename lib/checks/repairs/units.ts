@@ -16,6 +16,7 @@ import {
 } from "../probes/service_managers.ts";
 import { uptimeMs } from "../probes/unit_history.ts";
 import { listDependents, listSockets } from "../probes/unit_relations.ts";
+import { splitUserUnit, type WorkloadName } from "../probes/workloads/workload.ts";
 import type { ProgramOperation } from "./repair.ts";
 import { STALE_UNITS } from "./stale_units.ts";
 import { isInUnitFolder } from "./unit_reload.ts";
@@ -53,6 +54,15 @@ journalctl --sync 2>/dev/null
 journalctl -q -o cat --since "@$since" --unit="$2" 2>/dev/null | tail -n 20
 printf '%s\\n' "$problem" | head -n 1
 exit 1`,
+};
+
+/** Resets the unit `$1` of the system, or of the user with the id `$2`. */
+const RESET = {
+  name: "reset-unit",
+  text: `${TOOL_ENVIRONMENT}
+[ -n "$2" ] || exec systemctl reset-failed -- "$1"
+exec timeout -s KILL 10 setpriv --reuid "$2" --regid "$(id -g "$2")" --clear-groups \\
+  env -i PATH="$PATH" XDG_RUNTIME_DIR="/run/user/$2" systemctl --user reset-failed -- "$1"`,
 };
 
 /** What a change does to a unit. */
@@ -158,6 +168,12 @@ export async function readUnitBefore(
 export function unitProgram(command: UnitCommand, unit: string): ProgramOperation {
   const verb = command === "reload" ? "reload-or-restart" : command;
   return { kind: "run", script: RESTART, command: [verb, unit] };
+}
+
+/** The program that resets the start limit of a service, which may be that of a user. */
+export function resetProgram({ kind, name }: WorkloadName): ProgramOperation {
+  const { unit, uid } = kind === "user service" ? splitUserUnit(name) : { unit: name, uid: "" };
+  return { kind: "run", script: RESET, command: [unit, uid] };
 }
 
 /** Whether a service has `Type=oneshot`, and no `RemainAfterExit=`. */

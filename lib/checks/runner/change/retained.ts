@@ -14,6 +14,8 @@ import {
   RELOAD_UNITS,
   type ReloadedFiles,
 } from "../../repairs/unit_reload.ts";
+import { resetProgram } from "../../repairs/units.ts";
+import type { WorkloadName } from "../../probes/workloads/workload.ts";
 import type { Check } from "../../../model/check.ts";
 import type { ChangedPaths } from "../../../base/platform/writer.ts";
 import { hashSubject } from "../actions/owed.ts";
@@ -146,8 +148,8 @@ export class RetainedFiles {
   }
 
   /** Lets a unit start again after a crash loop. Never rejects, since the unit may be gone. */
-  async resetStartLimit(unit: string): Promise<void> {
-    const reset = { kind: "run", command: ["systemctl", "reset-failed", "--", unit] } as const;
+  async resetStartLimit(service: WorkloadName): Promise<void> {
+    const reset = resetProgram(service);
     await ignoreHostError(runProgram(newLimits(), this.#parts, reset, "systemctl reset-failed"));
   }
 

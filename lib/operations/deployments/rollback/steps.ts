@@ -221,8 +221,8 @@ export class RollbackSteps {
     if (acting.length === 0) return;
     // A reset also hides the failure of a unit, so a check must start that again, or show that it is down.
     const checks = new Set([...acting, ...this.#old].map(({ name }) => name));
-    for (const { name } of restarted.filter(({ check }) => checks.has(check))) {
-      await this.#host.runner.retained.resetStartLimit(name);
+    for (const service of restarted.filter(({ check }) => checks.has(check))) {
+      await this.#host.runner.retained.resetStartLimit(service);
     }
   }
 

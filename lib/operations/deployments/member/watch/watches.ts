@@ -59,12 +59,12 @@ export class Watches {
     return watch && [id, ...continues].includes(watch.record.deployment) ? watch : undefined;
   }
 
-  /** The system's services that the last watched version of a schedule has started, although they ran before. */
+  /** The services that the last watched version of a schedule has started, although they ran before. */
   listRestarted(name: string): WatchedWorkload[] {
     const known = this.#watches.get(name);
     return (known ? readRecord(known).workloads : [])
       .filter(({ kind, reason, wasLasting }) =>
-        kind === "service" && reason === "started" && wasLasting
+        kind !== "container" && reason === "started" && wasLasting
       );
   }
 
