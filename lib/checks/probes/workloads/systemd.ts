@@ -67,7 +67,7 @@ export const SYSTEMD: Supervisor = {
   async list(names, context) {
     const output = await runScript(SHOW_SCRIPT, names ?? [ALL], context);
     if (output.code !== 0) throw programError("systemctl", output);
-    return parseUnits(output.stdout, "service", context);
+    return parseUnits(output.stdout, names).map((it) => toWorkload(it, "service", context));
   },
   async listEnds(names, context) {
     const matches = ["_PID=1", ...names.map((it) => `UNIT=${it}`)];
@@ -89,7 +89,7 @@ export const USER_SYSTEMD: Supervisor = {
     const args = names ?? [ALL];
     const { code, output } = await context.host.inspect(USER_SHOW_SCRIPT, { ...context, args });
     if (code === KILLED) throw new HostError(`no answer from ${this.name} in ${USER_TIMEOUT_S} s`);
-    return parseUnits(output, "user service", context);
+    return parseUnits(output, names).map((it) => toWorkload(it, "user service", context));
   },
   async listEnds(names, context) {
     const read = async (name: string) => {
@@ -113,9 +113,13 @@ async function readMessages(
   return code === 0 ? parseUnitMessages(output) : [];
 }
 
-function parseUnits(output: string, kind: WorkloadKind, context: ProbeContext): Workload[] {
-  return output.split("\n\n").map(parseProperties).filter((unit) => unit.Id)
-    .map((unit) => toWorkload(unit, kind, context));
+/**
+ * Without `names`, an inactive unit has ended while systemd was listing it. If it was transient, it is gone, and its
+ * properties are those of an ordinary service.
+ */
+function parseUnits(output: string, names: readonly string[] | undefined): UnitProperties[] {
+  return output.split("\n\n").map(parseProperties)
+    .filter(({ Id, ActiveState }) => Id && (names !== undefined || ActiveState !== "inactive"));
 }
 
 function parseProperties(block: string): UnitProperties {

@@ -31,3 +31,13 @@ Deno.test("one reading of the journal gives each unit its own ends", async () =>
 Deno.test("a unit with many messages hides no end of another one", async () => {
   assertEquals((await countEnds(["a", "a", ...Array(300).fill("b")])).a, 1);
 });
+
+Deno.test("a transient unit that vanishes while it is listed is no service", async () => {
+  const output = "Id=shop.service\nActiveState=active\n\n" +
+    "Id=run-p1.service\nActiveState=inactive\nTransient=no\n";
+  const inspect = () => Promise.resolve({ code: 0, output });
+  const host = { inspect, services: { clock: { wallMs: () => 0 } } };
+  const list = async (names) => (await SYSTEMD.list(names, { host })).map(({ name }) => name);
+  assertEquals(await list(undefined), ["shop.service"]);
+  assertEquals(await list(["shop.service", "run-p1.service"]), ["shop.service", "run-p1.service"]);
+});
