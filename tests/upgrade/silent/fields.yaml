@@ -81,7 +81,7 @@ setup:
 stdin: { type: command, command: cat, stdin: text, stdout: text }
 warning: { type: file_exists, path: /fixture/nothing, severity: warning }
 condition: { type: file_exists, path: /fixture/nothing, only_if: os=none }
-negated condition: { type: file_exists, path: /fixture/nothing, only_if: hostname!=manual-1 }
+negated condition: { type: file_exists, path: /fixture/nothing, only_if: facts.hostname!=manual-1 }
 dependent: { type: file_exists, path: /fixture/text, depends_on: warning }
 later: { type: file_exists, path: /fixture/text, after: exists nothing }
 # Failures, which a correction may turn into passes.
