@@ -113,8 +113,12 @@ function markProvenFixes(
   const isCompleteFix = isProvable && !stillFails && current.some(hasEnded);
   return open.map((entry) => {
     const state = readOpenState(entry, step);
-    const proof = judgeProof({ state, hasEnded: hasEnded(entry), isCompleteFix });
-    return proof === "unproven" ? entry : { ...entry, until: step, isFixProven: true };
+    const hasEndedWithFix = members.some((it) =>
+      mayProveFix(it, steps[entry.until]?.schedule) && hasRecovered(it, entry, round)
+    );
+    const proof = judgeProof({ state, hasEnded: hasEnded(entry), isCompleteFix, hasEndedWithFix });
+    const until = proof === "early" ? step : entry.until;
+    return proof === "unproven" ? entry : { ...entry, until, isFixProven: true };
   });
 }
 

@@ -78,15 +78,18 @@ export interface ProofFacts {
   readonly hasEnded: boolean;
   /** One of the waiting and due failures has ended, and none still fails anywhere. */
   readonly isCompleteFix: boolean;
+  /** It has ended on a member that the step `until` has repaired, as in an earlier try of the deployment. */
+  readonly hasEndedWithFix: boolean;
 }
 
 /**
- * Whether an inspection proves that the step in progress is the fix of an open failure.
- * - `early`: yes, although a later step was expected to be.
- * - `in time`: yes, as expected.
+ * Whether an inspection proves which step is the fix of an open failure.
+ * - `early`: the step in progress, although a later one was expected to be.
+ * - `in time`: the expected one.
  */
 export function judgeProof(facts: ProofFacts): "unproven" | "early" | "in time" {
   if (facts.state === "waiting" && facts.isCompleteFix) return "early";
+  if (facts.state === "waiting" && facts.hasEndedWithFix) return "in time";
   if (facts.state === "due" && (facts.hasEnded || facts.isCompleteFix)) return "in time";
   return "unproven";
 }

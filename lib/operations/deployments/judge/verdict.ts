@@ -6,7 +6,7 @@ import { nameCheck, selectOpen } from "../open_failure.ts";
 import { type Deployment, findStepIndex, isLockOut } from "../record.ts";
 import { findProgress, type NewFailure } from "../report.ts";
 import { hasVersion } from "./findings.ts";
-import type { ReportedFailure, Situation } from "./situation.ts";
+import type { Participant, ReportedFailure, Situation } from "./situation.ts";
 
 /** Only `counts` can stop a deployment. */
 export type FailureVerdict =
@@ -60,10 +60,13 @@ export function readFacts(
   const hasFixed = members.some((member) => findProgress(member, schedule)?.fixed?.length);
   // Only the inspection after a stage shows which of its members are fixed.
   const goesForward = isRollback || awaited !== undefined || (hasFixed && hasBrokenLeft);
-  const awaitsStep = (failure: NewFailure) =>
-    selectOpen(deployment, failure).some(({ until }) => later.some(({ index }) => index <= until));
-  const regressed = members.filter(({ report }) =>
-    report?.regressions.some((it) => !it.isNew && !awaitsStep(it))
+  const awaitsStep = (member: Participant, failure: NewFailure) =>
+    selectOpen(deployment, failure).some(({ until }) =>
+      later.some(({ index }) => index <= until) ||
+      (until === step && pending.length > 0 && !hasVersion(member, schedule))
+    );
+  const regressed = members.filter((member) =>
+    member.report?.regressions.some((it) => !it.isNew && !awaitsStep(member, it))
   );
   const hasOthers = pending.length > 0 ||
     members.filter((it) => hasVersion(it, schedule)).length > 1;
