@@ -33,6 +33,7 @@ Deno.test("one recovery proves the expected fix, and an earlier one must end all
       ["due", ["isCompleteFix"], "in time"],
       ["waiting", ["hasEnded"], "unproven"],
       ["waiting", ["isCompleteFix"], "early"],
+      ["waiting", ["hasEndedWithFix"], "in time"],
       ["ahead", ["hasEnded", "isCompleteFix"], "unproven"],
       ["past", ["hasEnded", "isCompleteFix"], "unproven"],
     ]
