@@ -4,8 +4,8 @@ go 1.27.0
 
 require (
 	github.com/Masterminds/sprig/v3 v3.3.0
-	github.com/antchfx/xmlquery v1.6.0
-	github.com/antchfx/xpath v1.4.1
+	github.com/antchfx/xmlquery v1.5.1
+	github.com/antchfx/xpath v1.3.6
 	github.com/goss-org/goss v0.4.9
 )
 
