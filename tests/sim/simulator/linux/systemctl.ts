@@ -74,7 +74,7 @@ export async function systemctl(systemd: Systemd, call: ProgramCall): Promise<nu
 }
 
 /** Runs `journalctl`. */
-export function journalctl({ journal }: Systemd, { args, print }: ProgramCall): number {
+export function journalctl({ journal, bootLine }: Systemd, { args, print }: ProgramCall): number {
   const flags = parseArgs([...args], {
     boolean: ["quiet", "sync", "reverse", "boot"],
     string: ["output", "unit", "since", "until"],
@@ -85,7 +85,7 @@ export function journalctl({ journal }: Systemd, { args, print }: ProgramCall): 
   const ids = matches.filter(([key]) => key === "MESSAGE_ID").map(([, id]) => id);
   const sinceMs = 1_000 * Number(flags.since?.slice(1) ?? 0);
   const untilMs = 1_000 * Number(flags.until?.slice(1) ?? Infinity);
-  const lines = journal.filter((line) =>
+  const lines = journal.slice(flags.boot ? bootLine : 0).filter((line) =>
     units.includes(line.unit) && sinceMs <= line.wallMs && line.wallMs <= untilMs &&
     (ids.length === 0 ? line.text !== "" : ids.includes(line.messageId))
   );

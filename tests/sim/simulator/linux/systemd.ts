@@ -91,6 +91,8 @@ export class Systemd {
   readonly journal: JournalLine[] = [];
   /** When the host has booted, by the time of the world. */
   bootedMs = 0;
+  /** The index of the first line of this boot in the journal. */
+  bootLine = 0;
   /** False from a power cut until the next boot. */
   isBooted = true;
   readonly #host: SystemdHost;
@@ -158,6 +160,7 @@ export class Systemd {
     const units = [...this.#units.values()];
     this.#units = new Map();
     this.isBooted = false;
+    this.bootLine = this.journal.length;
     for (const unit of units) unit.processes.abort();
     this.#host.onChange();
   }
