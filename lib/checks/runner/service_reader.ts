@@ -139,8 +139,9 @@ export class HostServiceReader {
     }
     if (hasChange(ends)) return { ends: ends ?? [], isComplete: true };
     const add = (how: WorkloadEnd["how"]) => [...ends ?? [], { atMs: clock.wallMs(), how }];
-    // The systemd of a user logs no clean end.
-    if (ends && now.state === "ended") return { ends: add("clean"), isComplete: true };
+    // The systemd of a user logs no clean end. That of the system does, so a boot has not started the service yet.
+    const mayEndUnseen = now.kind !== "service" && now.state === "ended";
+    if (ends && mayEndUnseen) return { ends: add("clean"), isComplete: true };
     const hasFailed = now.state === "failed" || count > Number(mayEnd);
     return { ends: hasFailed ? add("error") : [], isComplete: false };
   }
