@@ -146,7 +146,8 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
     await page.getByLabel("Comment").fill("ticket 12");
     await press(page, "Accept", "dialog");
     await page.locator(".heading").getByText("accepted").waitFor();
-    await page.getByRole("link", { name: "History", exact: true }).click();
+    // The tab would keep the filter of the overview.
+    await page.goto(`${origin}#/history`);
     for (const text of ["schedule added", "ticket 12", CAUSE]) await see(page, text);
   });
 

@@ -39,6 +39,7 @@ const INTENDED: readonly [number[], RegExp, string][] = [
   [[2046], /wc -c|\$work\/removable|Names=|select_listed/, "a number, or a list of names"],
   [[2046], /\$\(printf '%s\/(stat|cmdline|exe) '/, "a list of files in /proc"],
   [[2094], /word<word/, "two placeholders"],
+  [[2094], /exec 7>"\$file" 8<"\$file"/, "it is read only after it has been written"],
   [[2164], /cd "\$from"/, "an action also runs if the daemon's directory is gone"],
   [[2086], /set -- \$\{1##/, "it splits the fields of /proc/PID/stat"],
   [[2242], /exit gossipcheck-writer/, "a command line that is searched for"],

@@ -3,6 +3,7 @@
  * the sources has Deno bundle the script of the web UI during startup.
  * @module
  */
+import { gzipSync } from "node:zlib";
 import { PAGE_TYPES, type PageFiles } from "../../platform/page.ts";
 import { readBundledFile } from "./bundled_files.ts";
 
@@ -29,8 +30,7 @@ export function buildPage(): Promise<PageFiles> {
     const bytes = name === "page.js"
       ? await bundleScript(folder)
       : await Deno.readFile(new URL(`assets/${name}`, folder));
-    const stream = new Blob([bytes]).stream().pipeThrough(new CompressionStream("gzip"));
-    return new Uint8Array(await new Response(stream).arrayBuffer());
+    return new Uint8Array(gzipSync(bytes, { level: 9 }));
   });
 }
 

@@ -78,7 +78,8 @@ export async function runDocker(
   const script = `set -- ${[folder, ...args].map(quoteWord).join(" ")}
 ${ENTER_PROJECT}
 command -v docker >/dev/null || exit ${NOT_INSTALLED}
-${REQUIRE_STARTED}${isReread ? COPY_INPUT : ""}
+${REQUIRE_STARTED}
+${isReread ? COPY_INPUT : ""}
 exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
   const { end, output, errors, droppedBytes } = await context.host.runShell(script, {
     id: crypto.randomUUID(),
