@@ -137,14 +137,15 @@ export class ReleaseTrial {
   #makeRelease(flaw: Flaw | undefined, more: string): Release {
     const version = ++this.#version;
     const note = `touch /var/tmp/seen/${this.#name}.${version}`;
-    const crash = "echo 'no such table' >&2; exit 3";
+    const complain = "echo 'no such table' >&2";
     const program = [
       note,
-      ...flaw === "does not start" ? [crash] : [],
+      ...flaw === "does not start" ? [`${complain}; exit 3`] : [],
       `mkdir -p /tmp/${this.#name}`,
       `echo ${version} ${flaw === "unhealthy" ? "sick" : "well"} >/tmp/${this.#name}/index.html`,
       `trap 'exit 0' TERM; busybox httpd -f -p ${this.#port} -h /tmp/${this.#name} &`,
-      flaw === "dies" ? `sleep ${this.lifeS}; ${crash}` : "wait $!; exit",
+      // journald finds the user's unit of a line through its process, which must still exist then.
+      flaw === "dies" ? `sleep ${this.lifeS - 2}; ${complain}; sleep 2; exit 3` : "wait $!; exit",
     ].join("\n");
     const hook = flaw === "half-installed" ? `{ ${note}; echo no space left >&2; false; }` : more;
     return { version, program, hook };
