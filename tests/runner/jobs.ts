@@ -66,7 +66,12 @@ export function makeSeedJobs(model: string, firstSeed: number, count: number): T
 export function makeFileJobs(paths: readonly string[], percent: number): TestJob[] {
   const groups = [...Map.groupBy(paths, chooseProcess)];
   // A large group that starts last would leave the other cores idle.
-  groups.sort(([, one], [, other]) => other.length - one.length);
+  // The stories of deploys are few files, but take the longest.
+  const weigh = (files: readonly string[]) =>
+    files.length > 1 && isWithin(files[0]!, ["tests/sim/operations/deploy_model"])
+      ? 100
+      : files.length;
+  groups.sort(([, one], [, other]) => weigh(other) - weigh(one));
   return groups.map(([name, files]): TestJob => {
     const first = files[0]!;
     const permissions = isUnitTest(first) ? "-P=tests" : "--allow-all";
