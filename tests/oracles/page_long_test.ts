@@ -56,11 +56,15 @@ Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() },
 
   await t.step("the CSV says that a member is in maintenance", async () => {
     await open("members?as=table");
-    await page.locator("tbody").getByText("in maintenance").waitFor();
+    // The table may still have the status from before web-2 left its maintenance.
+    const rows = page.locator("tbody tr", { hasText: "in maintenance" });
+    await rows.filter({ hasText: "web-1" }).waitFor();
+    await rows.filter({ hasText: "web-2" }).waitFor({ state: "detached" });
     const exported = page.waitForEvent("download");
     await press(page, "Export CSV");
     const csv = Deno.readTextFileSync(await (await exported).path());
     assertStringIncludes(csv, 'web-1,"in maintenance, passing"');
+    assertStringIncludes(csv, "web-2,passing");
   });
 
   await t.step("a check's view never shows the maintenance of another member", async () => {
