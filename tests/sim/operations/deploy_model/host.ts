@@ -131,9 +131,10 @@ export class FleetHost {
     return this.#serves(FleetHost.#NOW);
   }
 
-  /** Whether its daemon may be in the middle of a repair. */
-  get isChanging(): boolean {
-    return this.#isDrained || this.#estate.world.nowMs - this.#changedAtMs < VERIFY_MS;
+  /** Whether its daemon may be in the middle of a repair that it has begun since `startMs`. */
+  isChangingSince(startMs: number): boolean {
+    return this.#isDrained ||
+      this.#changedAtMs > Math.max(startMs, this.#estate.world.nowMs - VERIFY_MS);
   }
 
   /** Makes the present release fail here. */

@@ -333,7 +333,7 @@ export class Player implements Estate {
     await this.#awaitCommands();
     this.#cancelsCommit = false;
     this.#waiting.clear();
-    await this.#passUntil(() => !this.hosts.some((it) => it.isChanging), 1_000, AWAY_MS);
+    await this.#passUntil(() => !this.hosts.some((it) => it.isChangingSince(0)), 1_000, AWAY_MS);
     // It may have failed before its cancellation, and kept its earlier schedules.
     const { stopped, deployment, schedules = [] } = commands.at(-1)!.record ?? {};
     if (deployment && !stopped) trace.finished = [...trace.finished ?? [], deployment];
@@ -423,7 +423,8 @@ export class Player implements Estate {
       type: "disturbance",
       node,
       kind,
-      isMidChange: this.trace.commands.length > 0 && host.isChanging,
+      isMidChange: this.trace.commands.length > 0 &&
+        host.isChangingSince(this.trace.commands[0]!.startMs),
       endMs: end ? Infinity : world.nowMs,
     });
     begin?.(host, this);
