@@ -8,6 +8,7 @@ import {
   tryShell,
   writeFile,
 } from "../support/hosts/docker_host.ts";
+import { startUserSystemd, USER_SYSTEMCTL } from "./user_systemd.ts";
 
 /** The program runs its file again on SIGHUP, as a hot restart does. */
 const UNIT =
@@ -55,17 +56,12 @@ dockerTest("the watch follows reloads, exits and the health of containers", asyn
     assertMatch(text, /app.service ended with exit 0/);
   });
 
-  const asUser = "setpriv --reuid 1500 --regid 1500 --clear-groups " +
-    "env XDG_RUNTIME_DIR=/run/user/1500 systemctl --user";
-  for (const [kind, systemctl] of [["system", "systemctl"], ["user", asUser]]) {
+  for (const [kind, systemctl] of [["system", "systemctl"], ["user", USER_SYSTEMCTL]]) {
     await t.step(`a ${kind} service that has reached its start limit is rolled back`, async () => {
       const unit = "[Unit]\nStartLimitIntervalSec=1h\n" +
         `[Service]\nExecStart=/bin/sh /srv/${kind}\nRestart=always\n`;
-      const runtime = "[Service]\nPAMName=\nEnvironment=XDG_RUNTIME_DIR=/run/user/%i\n";
       await host.sh(
-        writeFile(`/etc/systemd/${kind}/quick.service`, unit) +
-          writeFile("/etc/systemd/system/user@.service.d/runtime.conf", runtime) +
-          "id app || useradd -m -U -u 1500 app; systemctl daemon-reload; systemctl restart user@1500",
+        writeFile(`/etc/systemd/${kind}/quick.service`, unit) + startUserSystemd("restart"),
       );
       const restart = `${systemctl} restart quick && sleep 3`;
       await deploy(kind, "exec sleep 900", restart, { watch: "0s" });

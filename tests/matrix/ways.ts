@@ -4,6 +4,7 @@
  * @module
  */
 import { makeImage, writeFile } from "../support/hosts/docker_host.ts";
+import { startUserSystemd, USER_SYSTEMCTL } from "./user_systemd.ts";
 
 /** One release of the service. */
 export interface Release {
@@ -26,10 +27,6 @@ export interface Way {
 const managed = (path: string, content: string) => (
   { type: "file_equals", path, content, mode: "0644", repair: true }
 );
-
-const UID = 1500;
-const AS_USER = `setpriv --reuid ${UID} --regid ${UID} --clear-groups ` +
-  `env XDG_RUNTIME_DIR=/run/user/${UID} systemctl --user`;
 
 const describeUnit = (program: string) =>
   `[Service]\nExecStart=/bin/sh ${program}\nRestart=on-failure\nRestartSec=1\n`;
@@ -254,15 +251,11 @@ export const WAYS: Record<string, (name: string, port: number) => Way> = {
   "user-unit": (name) => ({
     publish: () =>
       writeFile(`/etc/systemd/user/${name}.service`, describeUnit(`/srv/${name}/app`)) +
-      writeFile(
-        "/etc/systemd/system/user@.service.d/runtime.conf",
-        "[Service]\nPAMName=\nEnvironment=XDG_RUNTIME_DIR=/run/user/%i\n",
-      ) + `id app || useradd -m -U -u ${UID} app; chmod 1777 /var/tmp/seen
-        systemctl daemon-reload; systemctl start user@${UID}`,
+      `chmod 1777 /var/tmp/seen\n${startUserSystemd("start")}`,
     checks: ({ program, hook }) => ({
       release: {
         ...managed(`/srv/${name}/app`, program),
-        action: `${AS_USER} reset-failed; ${AS_USER} restart ${name} && ${hook}`,
+        action: `${USER_SYSTEMCTL} reset-failed; ${USER_SYSTEMCTL} restart ${name} && ${hook}`,
       },
     }),
   }),

@@ -16,7 +16,7 @@ import {
 } from "../probes/service_managers.ts";
 import { uptimeMs } from "../probes/unit_history.ts";
 import { listDependents, listSockets } from "../probes/unit_relations.ts";
-import { splitUserUnit, type WorkloadName } from "../probes/workloads/workload.ts";
+import { splitUserUnit, USER_SYSTEMCTL, type WorkloadName } from "../probes/workloads/workload.ts";
 import type { ProgramOperation } from "./repair.ts";
 import { STALE_UNITS } from "./stale_units.ts";
 import { isInUnitFolder } from "./unit_reload.ts";
@@ -60,9 +60,9 @@ exit 1`,
 const RESET = {
   name: "reset-unit",
   text: `${TOOL_ENVIRONMENT}
-[ -n "$2" ] || exec systemctl reset-failed -- "$1"
-exec timeout -s KILL 10 setpriv --reuid "$2" --regid "$(id -g "$2")" --clear-groups \\
-  env -i PATH="$PATH" XDG_RUNTIME_DIR="/run/user/$2" systemctl --user reset-failed -- "$1"`,
+uid=$2
+[ -n "$uid" ] || exec systemctl reset-failed -- "$1"
+exec timeout -s KILL 10 ${USER_SYSTEMCTL} reset-failed -- "$1"`,
 };
 
 /** What a change does to a unit. */

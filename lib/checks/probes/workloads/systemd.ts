@@ -14,7 +14,13 @@ import {
   uptimeMs,
 } from "../unit_history.ts";
 import { findUnitEnds } from "./unit_ends.ts";
-import { splitUserUnit, type Supervisor, type Workload, type WorkloadKind } from "./workload.ts";
+import {
+  splitUserUnit,
+  type Supervisor,
+  USER_SYSTEMCTL,
+  type Workload,
+  type WorkloadKind,
+} from "./workload.ts";
 
 const PROPERTIES = "Id,Names,InvocationID,NRestarts,ActiveState,SubState,ActiveEnterTimestamp," +
   "Transient,TriggeredBy,BusName,Slice,StateChangeTimestampMonotonic,Type,RemainAfterExit," +
@@ -32,10 +38,7 @@ const USER_TIMEOUT_S = 4;
 /** The exit code of a program that `timeout` has killed. */
 const KILLED = 137;
 
-/**
- * Asks each running systemd of a user, as that user. `systemctl --machine` would open a session for each call. The
- * uid before each name is added here, since the user controls the answer.
- */
+/** Asks each running systemd of a user. The uid before each name is added here, since the user controls the answer. */
 const USER_SHOW_SCRIPT = `
   command -v setpriv >/dev/null || exit 0
   show() {
@@ -46,8 +49,7 @@ const USER_SHOW_SCRIPT = `
       case $name in "$uid"/* | '${ALL}') set -- "$@" "\${name#*/}" ;; esac
     done
     [ $# != 0 ] || return 0
-    units=$(timeout -s KILL ${USER_TIMEOUT_S} setpriv --reuid "$uid" --regid "$(id -g "$uid")" --clear-groups \\
-      env -i PATH="$PATH" TZ=UTC XDG_RUNTIME_DIR="/run/user/$uid" systemctl --user ${SHOW} -- "$@")
+    units=$(timeout -s KILL ${USER_TIMEOUT_S} ${USER_SYSTEMCTL} ${SHOW} -- "$@")
     [ $? != ${KILLED} ] || exit ${KILLED}
     printf '%s\\n\\n' "$units" | sed "s|^Id=|Id=$uid/|"
   }

@@ -115,6 +115,13 @@ export function splitUserUnit(name: string): { uid: string; unit: string } {
 }
 
 /**
+ * Shell words that start `systemctl` for the systemd of the user with the id `$uid`, as that user. `systemctl --machine`
+ * would open a session for each call.
+ */
+export const USER_SYSTEMCTL = `setpriv --reuid "$uid" --regid "$(id -g "$uid")" --clear-groups \\
+  env -i PATH="$PATH" TZ=UTC XDG_RUNTIME_DIR="/run/user/$uid" systemctl --user`;
+
+/**
  * The number of times that a workload has ended between two readings, as far as its own state shows. An end counts
  * at the reading that first shows it, and not again when the supervisor starts the workload.
  */
