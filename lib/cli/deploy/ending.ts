@@ -97,7 +97,7 @@ export async function closeStages(session: DeploymentSession): Promise<Map<strin
 
 /** Promotes or drops the staged secrets of an ended deployment, without their values. */
 export async function closeSecrets(
-  { context, signer, deployment }: DeploymentSession,
+  { context, signer, deployment }: Pick<DeploymentSession, "context" | "signer" | "deployment">,
 ): Promise<void> {
   for (const secret of deployment.secrets) {
     const isPromoted = promotesSecret(deployment, secret.name);

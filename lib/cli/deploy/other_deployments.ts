@@ -10,6 +10,7 @@ import {
   type Deployment,
   findStepIndex,
   isStopped,
+  promotesSecret,
   shortenId,
 } from "../../operations/deployments/record.ts";
 import type { DeploymentView } from "../../operations/deployments/report.ts";
@@ -21,6 +22,8 @@ import { abortDeployment, closeSecrets, closeStages, listStagedMembers } from ".
 import { DeploymentSession, readOpenDeployments, untilAnswered } from "./session.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { RECOVERY_MS } from "../../operations/deployments/next.ts";
+import { findVersion } from "../../model/secret_versions.ts";
+import type { FileComparison } from "./file_comparison.ts";
 import { DeploymentJudge } from "./judge.ts";
 import { REPEAT_MS } from "./member_poll.ts";
 import { verifyRecord } from "./verified_record.ts";
@@ -127,6 +130,29 @@ export async function endUnfinished(
     );
   }
   return { recoveries, written, isCompleted };
+}
+
+/**
+ * Makes those secrets of a file current that are still staged, although their deployment has ended and has made their
+ * schedules current. Resolves with whether there was one.
+ */
+export async function promoteLeftSecrets(
+  context: CommandContext,
+  { facts, signer }: FileComparison,
+): Promise<boolean> {
+  const staged = facts.secrets.flatMap(({ secret }) => secret.stagedVersion ? [secret] : []);
+  if (staged.length === 0) return false;
+  const isLeft = ({ deployment, isLive, entries }: DeploymentView) =>
+    !isLive && !entries.some(({ hasStage }) => hasStage) &&
+    ["committed", "aborted"].includes(deployment.state) &&
+    staged.some(({ name, stagedVersion }) =>
+      findVersion(deployment.secrets, name) === stagedVersion && promotesSecret(deployment, name)
+    );
+  const left = (await readOpenDeployments(context, { all: true })).filter(isLeft);
+  for (const { deployment } of left) {
+    await closeSecrets({ context, signer, deployment: await verifyRecord(context, deployment) });
+  }
+  return left.length > 0;
 }
 
 async function verifyRollback(

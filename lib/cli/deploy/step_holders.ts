@@ -216,7 +216,7 @@ export class StepHolders {
       const names = listNames(keepers, context);
       warn(
         context,
-        `the staged value of secret ${name} is replaced, so schedule ${schedule} uses the old one on ${names} until their turn`,
+        `the staged value of secret ${name} is replaced, so repairs of schedule ${schedule} that need it wait on ${names} until their turn`,
       );
     }
   }

@@ -31,7 +31,13 @@ import { printNextRuns } from "../commands/schedules/next_runs.ts";
 import { describeRepairs, describeResult, printFailures, printProgress } from "./deploy_output.ts";
 import { awaitFinalRun } from "./ending.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
-import { findResult, hasFilesToPurge, makeFinalPlan, withFinalPlan } from "./final_plan.ts";
+import {
+  findResult,
+  hasFilesToPurge,
+  listForeignSteps,
+  makeFinalPlan,
+  withFinalPlan,
+} from "./final_plan.ts";
 import { DeploymentFailed, DeploymentJudge, DeploymentUnverified } from "./judge.ts";
 import { makeDeployment } from "./new_record.ts";
 import { findRunning } from "./other_deployments.ts";
@@ -427,8 +433,10 @@ export class DeployTransaction {
   async #conclude(previews: readonly SchedulePreview[]): Promise<Result> {
     // An outage that the deployment has neither caused nor touched does not fail its changes.
     const ignoresDrift = this.deployment !== undefined && hasChanges(this.deployment);
+    const startMs = this.deployment?.author.atMs ?? Infinity;
+    const foreign = await listForeignSteps(this.#context, this.#compared, { previews, startMs });
     const records = this.#steps.map((step, at) =>
-      withFinalPlan(step, previews[at]!, ignoresDrift ? step.drift : [])
+      withFinalPlan(step, previews[at]!, [...ignoresDrift ? step.drift : [], ...foreign[at]!])
     );
     for (const [at, record] of records.entries()) {
       const line = describeRepairs(record, previews[at]!);

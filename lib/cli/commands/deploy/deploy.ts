@@ -28,7 +28,11 @@ import {
 import { planRecord } from "../../deploy/plan_output.ts";
 import { pause } from "../../../base/platform/on_abort.ts";
 import { checkIgnored } from "../../deploy/new_record.ts";
-import { awaitOtherClients, endUnfinished } from "../../deploy/other_deployments.ts";
+import {
+  awaitOtherClients,
+  endUnfinished,
+  promoteLeftSecrets,
+} from "../../deploy/other_deployments.ts";
 import { hasNewDefinition } from "../../deploy/planned_versions.ts";
 import {
   EndedElsewhere,
@@ -107,7 +111,8 @@ async function planAndRun(
   const { previews, isApproved } = await agreeOnPlan(context, shown);
   const plan = planRecord(shown, previews);
   const ended = isApproved && hasLeftovers ? await endLeftovers(context, shown) : [];
-  const compared = ended.length > 0 ? await compareAgain(context, shown) : shown;
+  const hasPromoted = isApproved && await promoteLeftSecrets(context, shown);
+  const compared = ended.length > 0 || hasPromoted ? await compareAgain(context, shown) : shown;
   const deployment = new DeployTransaction(
     context,
     compared,

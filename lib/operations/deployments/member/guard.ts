@@ -15,6 +15,7 @@ import {
   findProgress,
   type MemberAnswer,
   type ReportQuery,
+  type ScheduleProgress,
 } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
 import type { Reporter } from "./reporter.ts";
@@ -187,7 +188,7 @@ export class UnattendedGuard {
     if (!isChanged && !isObserver && !reporter.hasOldSecret) return undefined;
     reporter.advance({});
     const before = await reporter.report({});
-    if (hasPhase(before, CHANGING)) {
+    if (before.schedules.some((progress) => this.#isChanging(progress))) {
       if (!this.#hasFinished) this.#changingAtMs = clock.nowMs();
       this.#round = undefined;
       return { ...before, regressions: [] };
@@ -196,6 +197,12 @@ export class UnattendedGuard {
     await within(reporter.inspect({ id, isChanged, round }), INSPECTION_INTERVAL_MS, timers);
     reporter.advance({});
     return await reporter.report({});
+  }
+
+  /** A member that only keeps an earlier deployment's version may wait for ever, for the secret that it had. */
+  #isChanging({ schedule, phase, isStaged }: ScheduleProgress): boolean {
+    if (phase !== "waiting" || !isStaged) return CHANGING.includes(phase);
+    return !this.#readHolders(schedule).inherited.includes(this.#host.members.self);
   }
 
   /** The members that run a stage, and are down or absent for a known reason. */
