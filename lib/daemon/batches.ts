@@ -74,14 +74,16 @@ export class Batches {
     events.on("member_changed", ({ name: member }) => {
       if (member !== name && common.members.isUp(member)) firstJoin.note();
     });
+    const ages = new OriginAges({ batches: dissemination, calls, clock: node.lag.suspendClock });
     this.runs = new BatchRuns({
       events,
       queue: this.order.queue,
       ageMs: (id) => dissemination.ageMs(id),
       ageClock: node.lag.suspendClock,
-      ages: new OriginAges({ batches: dissemination, calls, clock: node.lag.suspendClock }),
+      ages,
       earlier: new EarlierBatches({
         node,
+        ages,
         hasLostState: () => !state.wasInUse && node.hasRefuted,
         firstJoin,
         isEphemeral: settings.ephemeral ?? false,

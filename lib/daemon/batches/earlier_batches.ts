@@ -21,6 +21,7 @@ import { decodeReport, type Report } from "../../model/report.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
 import { isUp } from "../../model/views/read_model.ts";
 import type { FirstJoin } from "./first_join.ts";
+import type { OriginAges } from "./origin_ages.ts";
 
 /** Timeout of the call to an origin that is up. */
 const UP_TIMEOUT_MS = 15_000;
@@ -79,6 +80,7 @@ export interface EarlierBatchesOptions {
   /** Whether this node's state is new although the cluster already knew its name. */
   readonly hasLostState: () => boolean;
   readonly firstJoin: Pick<FirstJoin, "isEarlier">;
+  readonly ages: Pick<OriginAges, "findErrorMs">;
   /** An ephemeral node runs no batch from before its first join, even if that only observes. */
   readonly isEphemeral: boolean;
   readonly clock: Clock;
@@ -113,11 +115,25 @@ export class EarlierBatches {
     body: ReadBody,
     { wasQueued = false } = {},
   ): Promise<RerunRefusal | undefined> | undefined {
-    const { node: { dissemination, peers }, clock, hasLostState, firstJoin } = this.#options;
+    const { node: { dissemination, peers }, ages, firstJoin } = this.#options;
     // No need to ask: the origin starts a held batch only on its members without a report, and every node needs
     // the keys.
     if (batch.held || body.type === "keys") return;
-    const ageMs = dissemination.ageMs(batch.id) ?? 0;
+    const readAgeMs = () => dissemination.ageMs(batch.id) ?? 0;
+    const decide = (errorMs: number) =>
+      this.#decide(batch, body, { ageMs: readAgeMs() + errorMs, wasQueued });
+    // A freeze of this node can add its duration to the age, which is at most the time since the join.
+    const isDoubtful = isUp(peers.peer(batch.origin.name)) && firstJoin.isEarlier(readAgeMs()) &&
+      !firstJoin.isEarlier(readAgeMs() / 2);
+    return isDoubtful ? ages.findErrorMs(batch).then(decide) : decide(0);
+  }
+
+  #decide(
+    batch: Batch,
+    body: ReadBody,
+    { ageMs, wasQueued }: { readonly ageMs: number; readonly wasQueued: boolean },
+  ): Promise<RerunRefusal | undefined> | undefined {
+    const { node: { peers }, clock, hasLostState, firstJoin } = this.#options;
     const isBeforeJoin = batch.origin.name !== peers.self.name && firstJoin.isEarlier(ageMs);
     if (isBeforeJoin && this.#options.isEphemeral) return Promise.resolve(NOT_MEANT);
     const isRefused = isBeforeJoin && !onlyObserves(body);

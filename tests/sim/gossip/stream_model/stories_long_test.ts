@@ -36,6 +36,10 @@ Deno.test("a member that has missed a roll-out does not run it after the next co
   await assertStory([[2_100, rollout]], { kind: "freeze" });
 });
 
+Deno.test("a freeze does not make a batch older than the member's first join", async () => {
+  await assertStory([[2_500, job("copy", { kind: "large" })]], { kind: "freeze" });
+});
+
 Deno.test("a late member is selected by the tags that an earlier batch gives it", async () => {
   await assertStory([
     [3_000, job("tags", { kind: "tags", targets: ["n1", "n2"], slot: "green" })],
