@@ -368,6 +368,19 @@ Deno.test("an error reply becomes a one-line error with an exit code", async () 
   }
 });
 
+Deno.test("a timeout of a write says that the change may have been made", async () => {
+  const entry = { type: "entry", node: "a" };
+  const bench = new CommandBench({ script: [[entry], ["wait"]] });
+  const waiting = assertRejects(
+    () => bench.run("token", "create", "eve", "-role=view", "-timeout=1s"),
+    UnreachableError,
+    "may have made the change",
+  );
+  while (bench.requests.length < 2) await bench.time.pass(0);
+  await bench.time.pass(1_000);
+  await waiting;
+});
+
 Deno.test("a daemon that does not reply, or closes the connection, is an error", async () => {
   const silent = new CommandBench({ script: [["wait"]], file: FILE });
   const waiting = assertRejects(

@@ -12,6 +12,10 @@ import { formatServer } from "../flag_values.ts";
 import type { CommandContext } from "./context.ts";
 import { Interrupted } from "./interrupted.ts";
 
+/** A daemon stores an entry, and answers when the members have confirmed it. */
+const UNCONFIRMED_WRITE =
+  "it may have made the change, and be waiting for a member that hangs; give a longer -timeout";
+
 /** The daemon knows the token, but the token's permissions do not allow the request. */
 export class Forbidden extends UnreachableError {}
 
@@ -67,7 +71,8 @@ export async function repliesTo(
 ): Promise<Reply[]> {
   const replies: Reply[] = [];
   if (await follow(context, request, (reply) => replies.push(reply))) return replies;
-  throw makeTimeoutError(context, timeoutCause);
+  const isWrite = typeof request !== "function" && request.type === "put_entry";
+  throw makeTimeoutError(context, isWrite ? UNCONFIRMED_WRITE : timeoutCause);
 }
 
 /** The typed client of the daemon. Its requests raise as `repliesTo` does. */
