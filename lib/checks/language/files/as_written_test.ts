@@ -213,7 +213,7 @@ Deno.test("checks that do not fit in a batch are refused only if they are for on
   assertEquals((await load(long)).checks.length, 50);
   assertMatch(
     await refusal(long, { forBatch: true }),
-    /^-: the checks are 250\d{4} bytes long; maximum 2097152; split them into several batches$/,
+    /^-: the checks are 250\d{4} bytes long; maximum 2097152; split them into several batches or schedules$/,
   );
   assertMatch(
     await refusal(file(260, `content: [${Array(990).fill(1)}]`), { forBatch: true }),

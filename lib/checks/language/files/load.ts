@@ -519,7 +519,7 @@ const BODY_VALUES = 3;
 /** Why a daemon would refuse a batch of these checks; `undefined` if it would accept it. */
 function batchProblem(checks: readonly Check[]): string | undefined {
   const body = encodeChecks(checks);
-  const remedy = "split them into several batches";
+  const remedy = "split them into several batches or schedules";
   if (body.length > BATCH_BODY_MAX_BYTES) {
     return `the checks are ${body.length} bytes long; maximum ${BATCH_BODY_MAX_BYTES}; ${remedy}`;
   }
