@@ -353,6 +353,20 @@ containerTest(
     assertMatch(stdout, /was undone: afterwards "runs" failed.*\| fatal: no such port\n/s);
     assertNotMatch(stdout, /\| the old version/);
     await container.sh("systemctl is-active app");
+
+    // journald reads the message about a mistyped program only after its process has ended.
+    const signal = (name) => `systemctl kill --signal=${name} systemd-journald`;
+    for (const type of ["simple", "exec"]) {
+      const content = `[Service]\nType=${type}\nExecStartPre=${signal("STOP")}\n` +
+        `ExecStart=/bin/${type}-typo\nExecStopPost=${signal("CONT")}\n`;
+      const checks = JSON.stringify({
+        unit: { ...conf, path: "/etc/systemd/system/app.service", content },
+        runs: service("app", { repair: true, restart_after: "unit", recheck: "1s" }),
+      });
+      await container.sh(`printf %s '${checks}' >/checks.json`);
+      const { stdout } = await gcheck("check", "/checks.json", "-v");
+      assertMatch(stdout, new RegExp(`\\| .*Failed .*/bin/${type}-typo: No such file`));
+    }
   },
   { boot: true },
 );

@@ -234,6 +234,14 @@ async function messagesOf(
   return parseUnitMessages(code === 0 ? output : "");
 }
 
+/**
+ * The arguments of `journalctl` that select the log of a system unit. `--unit` misses why systemd could not execute a
+ * program, if that process has ended before journald has looked up its unit.
+ */
+export function listUnitMatches(unit: string): string[] {
+  return [`_SYSTEMD_UNIT=${unit}`, "+", "_UID=0", `UNIT=${unit}`];
+}
+
 /** Parses the output of `journalctl --output=json`. */
 export function parseUnitMessages(output: string): UnitMessage[] {
   return nonBlankLines(output).map((line) => {

@@ -63,7 +63,9 @@ export class WorldService {
       endRepairs(ids);
     };
     machine.inspect = (script, call) => {
-      if (call?.args?.includes("--unit=shop.service")) return this.readJournal().then(asEntries);
+      if (call?.args?.includes("_SYSTEMD_UNIT=shop.service")) {
+        return this.readJournal().then(asEntries);
+      }
       const state = `ActiveState=${this.loaded === undefined ? "failed" : "active"}`;
       if (/_PID=1|setpriv/.test(`${script} ${call?.args}`)) {
         return Promise.resolve({ code: 0, output: "" });

@@ -4,7 +4,7 @@
  */
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { decodeJournalField } from "../../probes/logs/journal_log.ts";
-import { MESSAGE_IDS } from "../../probes/unit_history.ts";
+import { listUnitMatches, MESSAGE_IDS } from "../../probes/unit_history.ts";
 import {
   describeWorkload,
   splitUserUnit,
@@ -98,7 +98,7 @@ export async function readProjectLog(
 
 /** `--user-unit` would select the units of the caller. */
 function selectUnit(name: string): string[] {
-  if (!name.includes("/")) return [`--unit=${name}`];
+  if (!name.includes("/")) return listUnitMatches(name);
   const { uid, unit } = splitUserUnit(name);
   return [`_UID=${uid}`, `_SYSTEMD_USER_UNIT=${unit}`, "+", `_UID=${uid}`, `USER_UNIT=${unit}`];
 }
