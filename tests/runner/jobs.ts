@@ -25,6 +25,18 @@ const EXECUTABLE = {
 /** The number of processes that share the unit tests of a tier. */
 const UNIT_PROCESSES = 2;
 const SEEDS_PER_JOB = 25;
+/**
+ * The most costly groups of files, as the end of `.ci/run` lists them. They start first, since one that starts last
+ * would leave the other cores idle.
+ */
+const CPU_SECONDS: Readonly<Record<string, number>> = {
+  "tests/sim/operations/deploy_model": 500,
+  "tests/sim/operations/schedules": 350,
+  "tests/sim/monitoring/alerts": 140,
+  "tests/sim/monitoring/alert_model": 110,
+  "tests/sim/checks/change_model": 50,
+  "tests/sim/operations/security": 50,
+};
 
 /** A job that runs a task of `deno.json`, such as `drill --seed 1`. */
 export function makeTaskJob(words: string, lane: Lane, deno: string = DENO): TestJob {
@@ -65,13 +77,7 @@ export function makeSeedJobs(model: string, firstSeed: number, count: number): T
 /** Jobs that run test files, with `percent` of their seeds and inputs. */
 export function makeFileJobs(paths: readonly string[], percent: number): TestJob[] {
   const groups = [...Map.groupBy(paths, chooseProcess)];
-  // A large group that starts last would leave the other cores idle.
-  // The stories of deploys are few files, but take the longest.
-  const weigh = (files: readonly string[]) =>
-    files.length > 1 && isWithin(files[0]!, ["tests/sim/operations/deploy_model"])
-      ? 100
-      : files.length;
-  groups.sort(([, one], [, other]) => weigh(other) - weigh(one));
+  groups.sort(([one], [other]) => (CPU_SECONDS[other] ?? 0) - (CPU_SECONDS[one] ?? 0));
   return groups.map(([name, files]): TestJob => {
     const first = files[0]!;
     const permissions = isUnitTest(first) ? "-P=tests" : "--allow-all";
