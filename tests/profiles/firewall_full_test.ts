@@ -113,9 +113,9 @@ containerTest(
     await assertOpen(host, "80 81 3508");
 
     await host.sh("systemd-run -q --unit=firewalld sleep infinity");
-    assertMatch((await run(host, "firewall", [filter])).printed, /firewalld is active/);
+    assertMatch((await run(host, "firewall", [RULES])).printed, /firewalld is active/);
     await host.sh("systemctl stop firewalld; ufw logging off; ufw --force enable");
-    assertMatch((await run(host, "firewall", [filter])).printed, /ufw is active/);
+    assertMatch((await run(host, "firewall", [RULES])).printed, /ufw is active/);
   },
   BARE,
 );
