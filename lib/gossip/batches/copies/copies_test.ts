@@ -124,6 +124,20 @@ Deno.test("a download asks one member, continues at another, and takes age and f
   assertEquals(node.machine.ageMs(batch.id), 7_000);
 });
 
+Deno.test("a download whose source is suspect continues at a member that is alive", () => {
+  const { node, batch, offer, requests, answer } = offered();
+  offer("a");
+  answer(requests()[0]);
+  assertEquals(requests().map(({ to }) => to), ["a"]);
+  node.peers.set("a", peerOf("a", { protocol: 5, state: "suspect" }));
+  node.machine.fetch([batch.id], "b");
+  assertEquals(node.takeSends({ type: "want" }).map(({ to }) => to), ["b"]);
+  offer("a");
+  assertEquals(requests(), []);
+  offer("b");
+  assertEquals(requests().map(({ to, message }) => [to, message.offset]), [["b", 64 * KIB]]);
+});
+
 Deno.test("a download without a part ends after a minute, and a later offer begins another", () => {
   const { node, offer, requests } = offered();
   offer("a");

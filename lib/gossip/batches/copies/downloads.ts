@@ -80,7 +80,8 @@ export class Downloads {
 
   /** Whether a batch is on its way, so that no other member needs to be asked for it. */
   isArriving(batchId: BatchId): boolean {
-    return this.#downloads.get(batchId)?.isStalled === false;
+    const download = this.#downloads.get(batchId);
+    return download?.isStalled === false && !this.#isSuspected(download.source);
   }
 
   /**
@@ -108,7 +109,9 @@ export class Downloads {
     // An offer of the burst is kept, because this node must push the batch on.
     const isKept = earlier === undefined ? download.offers.size < OFFERS_MAX : earlier.asked;
     if (isKept) download.offers.set(name, offer);
-    if (!download.isStalled) return;
+    const isBetter = download.request !== undefined && this.#isSuspected(download.source) &&
+      !this.#isSuspected(offer);
+    if (!download.isStalled && !isBetter) return;
     changeSource(download, offer);
     download.isStalled = false;
     this.#request(download, { isRepeated: true });
@@ -156,6 +159,11 @@ export class Downloads {
     this.#downloads.delete(batchId);
     this.#startWaiting();
     return [...download.offers.values()];
+  }
+
+  /** The membership notices a source that has died before a request that it has acknowledged times out. */
+  #isSuspected({ from }: OfferMessage): boolean {
+    return (this.#context.peers.peer(from.name)?.state ?? "alive") !== "alive";
   }
 
   #add(offer: OfferMessage): void {
