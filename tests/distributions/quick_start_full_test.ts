@@ -2,7 +2,13 @@
  * Types the README's quick start on a laptop that reaches three bare servers by SSH, and then the recipes of
  * the manual that follow it. `readme_full_test.ts` types the rest of the README.
  */
-import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertNotEquals,
+  assertNotMatch,
+  assertStringIncludes,
+} from "@std/assert";
 import { missingForContainer } from "../support/hosts/container.ts";
 import { isOutput, stepsOf } from "../support/hosts/document.ts";
 import { awaitMembers, WAIT } from "../support/hosts/service_hosts.ts";
@@ -243,9 +249,13 @@ Deno.test(`the quick start ends with a deployed role${missing ? ` (needs ${missi
       await awaitMembers(web, 2);
     });
 
-    await test.step("a server that joins without the key is warned", async () => {
-      const { code, stderr } = await install("web-2 join web-1");
-      assertMatch(stderr, /db-1, web-1 require signatures.*-trusted-keys FILE/);
-      assertEquals(code, 0);
+    await test.step("a server joins without the key only if a flag says so", async () => {
+      const refused = await install("web-2 join web-1");
+      assertMatch(refused.stderr, /requires signatures.*-trusted-keys FILE, or -no-signatures/);
+      assertNotEquals(refused.code, 0);
+      await other.sh("! systemctl -q is-active gossipcheck");
+      const { code, stderr } = await install("web-2 join web-1 -no-signatures");
+      assertEquals(code, 0, stderr);
+      await awaitMembers(web, 3);
     });
   }));
