@@ -288,6 +288,27 @@ Deno.test("a late member causes an update if it tries a failed change, but not i
   }
 });
 
+Deno.test("a late member causes an update although later repairs have displaced its try", async () => {
+  using lab = await shop(2);
+  const { world, first, send } = lab;
+  const chores = Array.from({ length: 10 }, (_, index) => `chore${index}`);
+  const flags = "-every 1s -nodes n1 -max-repairs 1000";
+  await first.addSchedule("chores", flags, Object.assign({}, ...chores.map((it) => repaired(it))));
+  await first.gcheck("silence add -nodes n1 -for 2m -comment late");
+  await send("conf-1-sick");
+  await world.pass(MINUTE);
+  assertEquals(world.web.take().length, 1);
+  await first.gcheck("silence add -nodes n0 -for 1h -comment work");
+  await first.gcheck("schedule run shop -retry");
+  await world.pass(MINUTE);
+  for (let round = 0; round < 30; round++) {
+    world.daemons[1].break(...chores);
+    await world.pass(2_000);
+  }
+  await world.pass(3 * MINUTE);
+  assertMatch(world.web.take().join("\n"), /UPDATE.*shop\/conf .*n1/);
+});
+
 Deno.test("a blocked change of two files stays one alert after a silence", async () => {
   using lab = await shop(2);
   const { world, first } = lab;
