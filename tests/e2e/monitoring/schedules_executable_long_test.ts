@@ -57,7 +57,7 @@ Deno.test("a schedule is added, repairs, halts, survives restarts, and is remove
     await t.step("the same schedule changes nothing; another shows its difference", async () => {
       assertStringIncludes(await schedule(cluster.node(1), add), "base unchanged, version 1: on 3");
       assertEquals(
-        await schedule(cluster.node(2), `${add.replace("1s", "2s")} -dry-run`),
+        await schedule(cluster.node(2), `${add.replace("-every 1s", "-every 2s")} -dry-run`),
         "- every: 1s\n+ every: 2s\nschedule base would be replaced; nothing was sent\n",
       );
       assertMatch(
