@@ -120,6 +120,18 @@ export function findDueMessages(
   });
 }
 
+/** Whether the last message about a firing alert is too recent for an update about new incidents. */
+export function defersUpdates(
+  { message, messageVersions }: ComparedAlert,
+  { ages, waitMs, sendsEachIncident }: Pick<
+    MessageContext,
+    "ages" | "waitMs" | "sendsEachIncident"
+  >,
+): boolean {
+  if (sendsEachIncident || !isFiring(message)) return false;
+  return messageVersions.some((each) => ages.ageMs(each) < UPDATE_WAITS * waitMs);
+}
+
 /** Log lines are recorded without waiting for `notify-wait`, so their message has to wait instead. */
 function hasOnlyNewLines(
   { subject }: ComparedAlert,

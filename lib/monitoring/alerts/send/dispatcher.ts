@@ -24,7 +24,7 @@ import {
 } from "../log/comparison.ts";
 import { isOwed } from "../log/deliveries.ts";
 import { recordAcceptance, recordAttempt, recordUnsent } from "../log/delivery_edits.ts";
-import { type DueMessage, findDueMessages, findEndMs } from "../log/due_messages.ts";
+import { defersUpdates, type DueMessage, findDueMessages, findEndMs } from "../log/due_messages.ts";
 import { findIncidentChanges, type IncidentChange } from "../log/incident_changes.ts";
 import { lastSerial, type LoggedAlert, readLog } from "../log/logged_alerts.ts";
 import type { LogEdit, NotificationLog } from "../log/notification_log.ts";
@@ -205,8 +205,8 @@ export class Dispatcher {
   }
 
   /**
-   * Applies the changes that have persisted for `waitMs`. If that makes a message due, all other pending
-   * changes are applied too.
+   * Applies the changes that have persisted for `waitMs`. If that makes a message due, the other pending
+   * changes that can go with it are applied too.
    */
   #recordIncidents(round: SenderRound): void {
     const { observation, isCurrent, waitMs } = round;
@@ -249,8 +249,26 @@ export class Dispatcher {
     const tells = ({ compared, reported }: DueMessage) =>
       reported.length > 0 || !isEvent(compared.subject);
     if (!this.#nextNotification().some(tells)) return;
-    this.#log.edit(findChanges());
-    this.#opening = [];
+    const pending = findChanges();
+    const deferred = this.#listDeferred(pending, round);
+    this.#log.edit(pending.filter(({ key }) => !deferred.has(key)));
+    this.#opening = this.#opening.filter(({ key }) => deferred.has(key));
+  }
+
+  /**
+   * The alerts whose new incidents the next notification cannot name. Those keep their own wait, since a recorded
+   * incident is sent even if it ends at once.
+   */
+  #listDeferred(changes: readonly IncidentChange[], round: SenderRound): Set<string> {
+    const context = {
+      ages: this.#log,
+      waitMs: round.waitMs,
+      sendsEachIncident: this.#sendsEachIncident,
+    };
+    const paced = this.#compare(round).filter((each) => defersUpdates(each, context));
+    return new Set(changes.filter(({ type }) => type === "opens").map(({ key }) => key))
+      .intersection(new Set(paced.map(({ key }) => key)))
+      .difference(new Set(this.#nextNotification().map(({ compared }) => compared.key)));
   }
 
   /** Alertmanager groups incidents itself. */

@@ -129,3 +129,19 @@ for (const [isRecovered, expected] of [[true, []], [false, ["resolved"]]]) {
     assertEquals(await told(world, "check"), ["firing"]);
   });
 }
+
+Deno.test("an outage shorter than notify-wait is not told after another alert has gone without it", async () => {
+  using world = await DaemonWorld.of(5, { settings: { ...notifying(), notifyWaitMs: MINUTE } });
+  const [n0, , , n3, n4] = world.daemons;
+  await n0.addSchedule("base", "-every 5s -alert-after 1", check("disk"));
+  await world.pass(MINUTE);
+  n4.kill();
+  assertEquals(await told(world, "member_failed"), ["firing"]);
+  n0.break("disk");
+  await world.pass(40_000);
+  n3.kill();
+  await world.passUntil(() => world.web.notifications.length > 0, MINUTE);
+  assertEquals((await n0.status()).members.find(({ name }) => name === "n3").state, "failed");
+  await n3.start();
+  assertEquals(await told(world, "member_failed", 10 * MINUTE), []);
+});
