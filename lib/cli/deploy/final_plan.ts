@@ -11,8 +11,6 @@ import type {
 import { isAtMostWarning } from "../../model/check.ts";
 import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
 import { isPurging } from "../../checks/repairs/traits.ts";
-import { mayUseSecret, namesSecret } from "../../checks/secrets/named.ts";
-import { askSecrets } from "../commands/secrets/secret_requests.ts";
 import { printFailures } from "./deploy_output.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
@@ -45,32 +43,6 @@ export async function makeFinalPlan(
   const edits = compared.edits.filter((_, index) => mayDiffer(before[index]!));
   const fresh = await previewAgain(context, { ...compared, edits }, { hasSecrets: true });
   return before.map((old) => fresh.find(({ plan }) => plan.name === old.plan.name) ?? old);
-}
-
-/**
- * For each final plan, the steps of the checks that use a secret which somebody else has set during the deployment.
- * The members make those repairs by themselves.
- */
-export async function listForeignSteps(
-  context: CommandContext,
-  { facts }: FileComparison,
-  { previews, startMs }: {
-    readonly previews: readonly SchedulePreview[];
-    readonly startMs: number;
-  },
-): Promise<SchedulePreview["steps"][]> {
-  const isAsked = previews.some(({ draft, steps }) =>
-    draft && steps.length > 0 && mayUseSecret(draft)
-  );
-  const foreign = (isAsked ? await askSecrets(context) : []).filter(({ name, author }) =>
-    author && author.atMs > startMs && !facts.secrets.some((own) => own.secret.name === name)
-  );
-  return previews.map(({ draft, steps }) => {
-    const users = draft?.checks.filter((check) =>
-      foreign.some(({ name }) => namesSecret([check], name))
-    );
-    return steps.filter((step) => users?.some(({ name }) => name === step.check));
-  });
 }
 
 /** Whether a schedule would purge a file. */

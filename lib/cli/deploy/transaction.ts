@@ -31,13 +31,7 @@ import { printNextRuns } from "../commands/schedules/next_runs.ts";
 import { describeRepairs, describeResult, printFailures, printProgress } from "./deploy_output.ts";
 import { awaitFinalRun } from "./ending.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
-import {
-  findResult,
-  hasFilesToPurge,
-  listForeignSteps,
-  makeFinalPlan,
-  withFinalPlan,
-} from "./final_plan.ts";
+import { findResult, hasFilesToPurge, makeFinalPlan, withFinalPlan } from "./final_plan.ts";
 import { DeploymentFailed, DeploymentJudge, DeploymentUnverified } from "./judge.ts";
 import { makeDeployment } from "./new_record.ts";
 import { findRunning } from "./other_deployments.ts";
@@ -59,6 +53,8 @@ import { type AbortOrder, unwind } from "./unwind.ts";
 import { toFailureRecords } from "./verified_rollback.ts";
 import { describeLaterStep } from "./later_step.ts";
 import { keepVersions } from "./kept_versions.ts";
+import { listForeignSteps, readForeignSecrets } from "./foreign_secrets.ts";
+import type { NamedVersion } from "../../model/secret_versions.ts";
 import { finish } from "./finish.ts";
 import type { DeployFailure, LaterStep } from "../../operations/deployments/judge/situation.ts";
 import {
@@ -93,6 +89,7 @@ export class DeployTransaction {
   #judge: DeploymentJudge | undefined;
   /** The earlier deployments, the newest first. */
   #history: readonly Deployment[] = [];
+  #foreignSecrets: readonly NamedVersion[] = [];
 
   constructor(
     context: ContextWith<"forces" | "keepsCanary">,
@@ -132,10 +129,12 @@ export class DeployTransaction {
     const [context, steps, { signer, secrets }] = [this.#context, this.#steps, this.#compared];
     if (!steps.some(hasWork) && secrets?.isUnchanged !== false) return await this.#resend();
     const changing = new Set(steps.flatMap(({ members }) => members.due));
-    const [plans, known] = [
-      steps.map(({ plan }) => plan),
-      await readOpenDeployments(context, { all: true }),
-    ];
+    const plans = steps.map(({ plan }) => plan);
+    const [known, foreignSecrets] = await Promise.all([
+      readOpenDeployments(context, { all: true }),
+      readForeignSecrets(context, this.#compared),
+    ]);
+    this.#foreignSecrets = foreignSecrets;
     const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
     this.#history = known.map((view) => view.deployment);
     const { forces, keepsCanary } = context.settings;
@@ -433,8 +432,7 @@ export class DeployTransaction {
   async #conclude(previews: readonly SchedulePreview[]): Promise<Result> {
     // An outage that the deployment has neither caused nor touched does not fail its changes.
     const ignoresDrift = this.deployment !== undefined && hasChanges(this.deployment);
-    const startMs = this.deployment?.author.atMs ?? Infinity;
-    const foreign = await listForeignSteps(this.#context, this.#compared, { previews, startMs });
+    const foreign = await listForeignSteps(this.#context, previews, this.#foreignSecrets);
     const records = this.#steps.map((step, at) =>
       withFinalPlan(step, previews[at]!, [...ignoresDrift ? step.drift : [], ...foreign[at]!])
     );
