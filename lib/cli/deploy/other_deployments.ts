@@ -23,7 +23,7 @@ import { DeploymentSession, readOpenDeployments, untilAnswered } from "./session
 import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { RECOVERY_MS } from "../../operations/deployments/next.ts";
 import { findVersion } from "../../model/secret_versions.ts";
-import type { FileComparison } from "./file_comparison.ts";
+import type { SecretChange } from "../commands/secrets/secret_plan.ts";
 import { DeploymentJudge } from "./judge.ts";
 import { REPEAT_MS } from "./member_poll.ts";
 import { verifyRecord } from "./verified_record.ts";
@@ -132,27 +132,18 @@ export async function endUnfinished(
   return { recoveries, written, isCompleted };
 }
 
-/**
- * Makes those secrets of a file current that are still staged, although their deployment has ended and has made their
- * schedules current. Resolves with whether there was one.
- */
-export async function promoteLeftSecrets(
-  context: CommandContext,
-  { facts, signer }: FileComparison,
-): Promise<boolean> {
-  const staged = facts.secrets.flatMap(({ secret }) => secret.stagedVersion ? [secret] : []);
-  if (staged.length === 0) return false;
-  const isLeft = ({ deployment, isLive, entries }: DeploymentView) =>
-    !isLive && !entries.some(({ hasStage }) => hasStage) &&
-    ["committed", "aborted"].includes(deployment.state) &&
-    staged.some(({ name, stagedVersion }) =>
-      findVersion(deployment.secrets, name) === stagedVersion && promotesSecret(deployment, name)
+/** Whether a deployment has ended and has made its schedules current, but one of these secrets is still staged. */
+export function hasLeftSecret(
+  { deployment, isLive, entries }: DeploymentView,
+  secrets: readonly SecretChange[],
+): boolean {
+  const hasEnded = !isLive && !entries.some(({ hasStage }) => hasStage) &&
+    ["committed", "aborted"].includes(deployment.state);
+  return hasEnded &&
+    secrets.some(({ secret: { name, stagedVersion } }) =>
+      stagedVersion !== undefined && findVersion(deployment.secrets, name) === stagedVersion &&
+      promotesSecret(deployment, name)
     );
-  const left = (await readOpenDeployments(context, { all: true })).filter(isLeft);
-  for (const { deployment } of left) {
-    await closeSecrets({ context, signer, deployment: await verifyRecord(context, deployment) });
-  }
-  return left.length > 0;
 }
 
 async function verifyRollback(

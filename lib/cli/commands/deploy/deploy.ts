@@ -28,11 +28,9 @@ import {
 import { planRecord } from "../../deploy/plan_output.ts";
 import { pause } from "../../../base/platform/on_abort.ts";
 import { checkIgnored } from "../../deploy/new_record.ts";
-import {
-  awaitOtherClients,
-  endUnfinished,
-  promoteLeftSecrets,
-} from "../../deploy/other_deployments.ts";
+import { awaitOtherClients, endUnfinished, hasLeftSecret } from "../../deploy/other_deployments.ts";
+import { closeSecrets } from "../../deploy/ending.ts";
+import { verifyRecord } from "../../deploy/verified_record.ts";
 import { hasNewDefinition } from "../../deploy/planned_versions.ts";
 import {
   EndedElsewhere,
@@ -88,7 +86,8 @@ async function deploy(context: CommandContext, first: FileComparison): Promise<n
     const names = compared.edits.map(({ plan }) => plan.name);
     const { hasWaited, open } = await awaitOtherClients(context, names);
     if (hasWaited) continue;
-    const hasLeftovers = open.some(({ entries }) => entries.some(({ hasStage }) => hasStage));
+    const hasLeftovers = open.some(({ entries }) => entries.some(({ hasStage }) => hasStage)) ||
+      compared.facts.secrets.some(({ secret }) => secret.stagedVersion !== undefined);
     try {
       const record = await planAndRun(context, compared, { hasLeftovers });
       printOutput(context, {
@@ -110,9 +109,11 @@ async function planAndRun(
 ): Promise<DeployRecord> {
   const { previews, isApproved } = await agreeOnPlan(context, shown);
   const plan = planRecord(shown, previews);
-  const ended = isApproved && hasLeftovers ? await endLeftovers(context, shown) : [];
-  const hasPromoted = isApproved && await promoteLeftSecrets(context, shown);
-  const compared = ended.length > 0 || hasPromoted ? await compareAgain(context, shown) : shown;
+  const left = isApproved && hasLeftovers ? await endLeftovers(context, shown) : undefined;
+  const ended = left?.records ?? [];
+  const compared = ended.length > 0 || left?.hasPromoted
+    ? await compareAgain(context, shown)
+    : shown;
   const deployment = new DeployTransaction(
     context,
     compared,
@@ -160,15 +161,22 @@ async function planAndRun(
 
 /**
  * Ends the unfinished deployments that this one does not continue: those that are aborted or committed, and
- * those whose old files are being deployed. Resolves with a record for each schedule that this has written.
+ * those whose old files are being deployed. Resolves with a record for each schedule that this has written, and
+ * with whether a secret was all that one had left.
  */
 async function endLeftovers(
   context: CommandContext,
-  { edits, signer }: FileComparison,
-): Promise<DeployedScheduleRecord[]> {
+  { edits, signer, facts }: FileComparison,
+): Promise<{ records: DeployedScheduleRecord[]; hasPromoted: boolean }> {
   const plans = edits.map(({ plan }) => plan);
   const records: DeployedScheduleRecord[] = [];
-  for (const { deployment, isLive, entries } of await readOpenDeployments(context)) {
+  let hasPromoted = false;
+  for (const view of await readOpenDeployments(context, { all: true })) {
+    const { deployment, isLive, entries } = view;
+    if (hasLeftSecret(view, facts.secrets)) {
+      await closeSecrets({ context, signer, deployment: await verifyRecord(context, deployment) });
+      hasPromoted = true;
+    }
     const staged = entries.filter(({ hasStage }) => hasStage).map(({ schedule }) => schedule);
     // A commit may have left only a removal, whose schedule is in no plan.
     const isCommitted = deployment.state === "committed" && staged.length > 0;
@@ -187,7 +195,7 @@ async function endLeftovers(
       records.push({ schedule, result, version, reached: [], left_out: [], failures });
     }
   }
-  return records;
+  return { records, hasPromoted };
 }
 
 /** A failure without a check is a member that is down, which is reported as left out. */
