@@ -239,7 +239,16 @@ async function messagesOf(
  * program, if that process has ended before journald has looked up its unit.
  */
 export function listUnitMatches(unit: string): string[] {
-  return [`_SYSTEMD_UNIT=${unit}`, "+", "_UID=0", `UNIT=${unit}`];
+  const ofRoot = ["UNIT", "COREDUMP_UNIT"].flatMap((field) => ["+", "_UID=0", `${field}=${unit}`]);
+  return [`_SYSTEMD_UNIT=${unit}`, ...ofRoot];
+}
+
+/** The shell commands that print the last lines which a system unit has logged since the Unix time in `$since`. */
+export function printUnitLog(quotedUnit: string, lines: number): string {
+  return `journalctl --sync 2>/dev/null
+journalctl -q -o cat --since "@$since" ${
+    listUnitMatches(quotedUnit).join(" ")
+  } 2>/dev/null | tail -n ${lines}`;
 }
 
 /** Parses the output of `journalctl --output=json`. */

@@ -14,7 +14,7 @@ import {
   serviceStatus,
   unitName,
 } from "../probes/service_managers.ts";
-import { listUnitMatches, uptimeMs } from "../probes/unit_history.ts";
+import { printUnitLog, uptimeMs } from "../probes/unit_history.ts";
 import { listDependents, listSockets } from "../probes/unit_relations.ts";
 import { splitUserUnit, USER_SYSTEMCTL, type WorkloadName } from "../probes/workloads/workload.ts";
 import type { ProgramOperation } from "./repair.ts";
@@ -50,8 +50,7 @@ for retries in 2 1 0; do
   sleep 1
   while [ "$(systemctl is-active -- "$2")" = deactivating ]; do sleep 1; done
 done
-journalctl --sync 2>/dev/null
-journalctl -q -o cat --since "@$since" ${listUnitMatches('"$2"').join(" ")} 2>/dev/null | tail -n 20
+${printUnitLog('"$2"', 20)}
 printf '%s\\n' "$problem" | head -n 1
 exit 1`,
 };
