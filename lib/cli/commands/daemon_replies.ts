@@ -71,7 +71,8 @@ export async function repliesTo(
 ): Promise<Reply[]> {
   const replies: Reply[] = [];
   if (await follow(context, request, (reply) => replies.push(reply))) return replies;
-  const isWrite = typeof request !== "function" && request.type === "put_entry";
+  const isWrite = typeof request !== "function" &&
+    ["put_entry", "put_secret"].includes(request.type);
   throw makeTimeoutError(context, isWrite ? UNCONFIRMED_WRITE : timeoutCause);
 }
 

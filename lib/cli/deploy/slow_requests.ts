@@ -67,5 +67,6 @@ export function explainSlowRequests<Context extends CommandContext>(context: Con
 function describeWait(request: RequestSource): string | undefined {
   const type = typeof request === "function" ? undefined : request.type;
   if (type === "deployment_reports" || type === "renew_deployment") return undefined;
-  return type === "put_entry" ? "to confirm that they have the change" : "to report their state";
+  const isWrite = type === "put_entry" || type === "put_secret";
+  return isWrite ? "to confirm that they have the change" : "to report their state";
 }
