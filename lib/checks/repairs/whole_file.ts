@@ -4,6 +4,7 @@
  * compared byte by byte, and an artifact by the digests of its chunks.
  * @module
  */
+import { noteOtherLinks } from "../probes/hard_links.ts";
 import { HostError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import { type ArtifactName, digestOfChunk, joinDigests } from "../../model/artifact.ts";
@@ -178,14 +179,7 @@ export function listChanges(
 export function noteWrite(wanted: ManagedFile, file: FileStatus | undefined): string {
   const { secret, newMode } = wanted;
   const isPrivate = secret || (newMode !== undefined && !(parseInt(newMode, 8) & OTHERS_READ));
-  return noteOtherLinks(file) + (isPrivate ? noteOpenMode(wanted, file) : "");
-}
-
-/** A write replaces the file under one of its names only. */
-function noteOtherLinks(file: FileStatus | undefined): string {
-  const count = file?.otherLinks;
-  if (count === undefined) return "";
-  return ` (${count} other hard link${count === 1 ? " keeps" : "s keep"} the old file)`;
+  return noteOtherLinks(file?.otherLinks) + (isPrivate ? noteOpenMode(wanted, file) : "");
 }
 
 /** A file without a wanted mode keeps its own, because a service may need it. */

@@ -50,7 +50,9 @@ export function makeFolderReader(locked: readonly FileIdentity[] = []): FolderRe
  * keeps the status of every file.
  */
 function readStatus(path: string): EntryStatus {
-  const { mode, uid, gid, size, mtime, ctime, dev, ino, isSymlink } = Deno.lstatSync(path);
+  const { mode, uid, gid, size, mtime, ctime, dev, ino, nlink, isFile, isSymlink } = Deno.lstatSync(
+    path,
+  );
   const status = {
     type: typeOfMode(mode!),
     mode: mode! & 0o7777,
@@ -62,6 +64,7 @@ function readStatus(path: string): EntryStatus {
     device: dev,
     identity: ino === null ? undefined : `${dev}:${ino}`,
   };
+  if (isFile && nlink! > 1) return { ...status, otherLinks: nlink! - 1 };
   return isSymlink ? { ...status, linkTarget: Deno.readLinkSync(path) } : status;
 }
 
