@@ -13,7 +13,7 @@ import { DeploymentStore } from "../operations/deployments/store.ts";
 import { Drains } from "../operations/drains/drains.ts";
 import { Silences } from "../monitoring/silences/silences.ts";
 import { authorRecord } from "../model/views/author.ts";
-import { isDrainEnd } from "../model/views/silence_model.ts";
+import { isDrainEnd, type SilenceInfo } from "../model/views/silence_model.ts";
 import { describeSilencedMembers } from "../model/views/text/silence_scopes.ts";
 import { silenceText, summarizeSilence } from "../model/views/text/silences.ts";
 import { isoSeconds } from "../model/views/text/times.ts";
@@ -92,7 +92,7 @@ function openSilences(
     self: common.members.asTarget,
     others: () => node.peers.peers(),
     onChange: () => events.publish({ type: "holds_changed" }),
-    onEdit(entry, silence, change) {
+    onEdit(entry, silence, { change, part }) {
       const { key: name, hash: id, writer: origin } = entry;
       const { createdAtMs: atMs, author: user, comment, schedule, check } = silence;
       // An older entry names the author only in its value.
@@ -100,18 +100,19 @@ function openSilences(
       const author = entry.author ?? (change === "added" ? inValue : undefined);
       const { signer } = trust.judgeEntry(entry);
       // Use UTC, because this string is stored and read in other time zones.
-      const detail = silenceText({ ...silence, comment: "" }, isoSeconds);
-      const edit = { name, change, id, origin, signer, author, schedule, check, detail };
+      const describe = (each: SilenceInfo) => silenceText({ ...each, comment: "" }, isoSeconds);
+      const edit = { name, change, id, origin, signer, author, schedule, check };
       const { kind, nodes, target: where } = silence;
-      const targets = [{ nodes, where }];
+      const targets = [{ nodes: part?.nodes, where: part?.target }];
       const event = { type: "edited", kind: "silence", ...edit, targets } as const;
-      if (!isDrainEnd(silence)) events.publish({ ...event, silence: summarizeSilence(silence) });
-      else if (change === "removed") {
+      if (isDrainEnd(silence) && change === "removed") {
         const subject = `ends the drain of ${describeSilencedMembers(silence)}`;
         events.publish({ ...event, detail: subject, silence: { kind: "drain_end", subject } });
+      } else if (part !== undefined && !isDrainEnd(silence)) {
+        events.publish({ ...event, detail: describe(part), silence: summarizeSilence(part) });
       }
       const by = { origin, signer, author: author && authorRecord(author) };
-      trust.silenceChanged({ change, silence: name, detail, ...by });
+      trust.silenceChanged({ change, silence: name, detail: describe(silence), ...by });
       if (change !== "removed" || kind !== "maintenance") return;
       if (!matchesTarget({ nodes, where }, common.members.asTarget())) return;
       events.publish({ type: "maintenance_removed" });

@@ -178,7 +178,8 @@ export class SilenceChanges {
 
   /**
    * Ends the maintenance of some members, by default of the daemon's own member. If a silence also covers
-   * other members, they first get a new silence, or several if there are many members.
+   * other members, they first get a new silence with the same author, comment and end, or several if there are
+   * many members.
    */
   async endMaintenance(given: Pick<SilenceScope, "nodes" | "target">): Promise<SilenceChange[]> {
     const { api, clock, warn } = this.#options;
@@ -207,10 +208,10 @@ export class SilenceChanges {
     if (ending.length === 0) warn(`there is no maintenance of ${describeSilencedMembers(scope)}`);
     const changes = [];
     for (const { silence, staying } of ending) {
-      const { kind, comment, endsAtMs } = silence;
+      const { kind, author, comment, endsAtMs } = silence;
       const times = { createdAtMs: Math.floor(clock.wallMs()), endsAtMs };
       for (const nodes of divideNames(staying)) {
-        changes.push(await this.#write({ kind, nodes, comment, ...times }));
+        changes.push(await this.#write({ kind, nodes, author, comment, ...times }));
       }
       changes.push({ ...await this.remove(silence), endsDrain: ofDrains.includes(silence) });
     }
@@ -235,11 +236,11 @@ export class SilenceChanges {
   }
 
   async #write(
-    fields: Omit<SilenceInfo, "id" | "author">,
+    fields: Omit<SilenceInfo, "id" | "author"> & { readonly author?: string },
     id = newSilenceId(this.#options.random),
   ): Promise<SilenceChange> {
     const { writer, author } = this.#options;
-    const silence = { id, ...fields, author };
+    const silence = { id, author, ...fields };
     const { receipts } = await writer.addSilence(silence);
     return { silence, change: "added", receipts };
   }

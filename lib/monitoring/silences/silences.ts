@@ -33,6 +33,7 @@ import {
 } from "./acks.ts";
 import { SilenceAges } from "./ages.ts";
 import { periodAt, readSilenceEntry, SILENCE_COLLECTIONS, type StoredSilence } from "./entry.ts";
+import { findEditedPart } from "./remainders.ts";
 
 /** Maximum silences that have not ended. */
 export const SILENCES_MAX = 1_000;
@@ -56,8 +57,12 @@ export interface SilencesOptions extends Runtime {
   readonly others: () => readonly TargetedMember[];
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
-  /** Called with each new version of an entry. */
-  readonly onEdit: (entry: Entry, silence: SilenceInfo, change: "added" | "removed") => void;
+  /** Called with each new version of an entry. `part` is what has really started or ended, if anything. */
+  readonly onEdit: (
+    entry: Entry,
+    silence: SilenceInfo,
+    edit: { readonly change: "added" | "removed"; readonly part: SilenceInfo | undefined },
+  ) => void;
   /** Called when a silence may have begun or ended, and at least every `ASK_MAX_MS` while one lasts. */
   readonly onChange: () => void;
 }
@@ -231,7 +236,7 @@ export class Silences {
 
   #changed(entry: Entry, isLocal: boolean): void {
     const { key: id, writer: origin } = entry;
-    const { log, onEdit, onChange } = this.#options;
+    const { log, onEdit, onChange, self, others } = this.#options;
     const isNew = this.#ages.get(id) === undefined;
     if (isNew) this.#ages.learn({ id, ageMs: 0, isExact: isLocal });
     if (isNew && !isLocal) void this.#askWriter(entry);
@@ -243,8 +248,20 @@ export class Silences {
       ...{ kind, hold, nodes: nodes?.join(","), target, schedule, check },
       ...{ until: new Date(endsAtMs).toISOString(), author, comment, origin },
     });
-    onEdit(entry, { id, ...silence, ...periodAt(silence, silence.createdAtMs) }, change);
+    const info = { id, ...silence, ...periodAt(silence, silence.createdAtMs) };
+    const stored = kind === "maintenance" ? this.#listTrusted() : [];
+    const members = () => [self(), ...others()];
+    onEdit(entry, info, { change, part: findEditedPart(info, change, { stored, members }) });
     onChange();
+  }
+
+  #listTrusted(): StoredSilence[] {
+    return this.#maps.flatMap((map) =>
+      map.entries().flatMap((entry) => {
+        const held = this.#read(entry);
+        return typeof held !== "string" && map.trusts(entry) ? held.silence : [];
+      })
+    );
   }
 
   #noteEnd({ key: id, value }: Entry): void {

@@ -162,3 +162,19 @@ Deno.test("the results of a version that was rolled back do not count", async ()
   assertEquals((await n0.status()).members[1].standing, "unknown");
   assertEquals(world.repairs, []);
 });
+
+for (const members of ["-nodes n0,n1,n2", "-nodes n*", "-target role!=db"]) {
+  Deno.test(`the history of maintenance with ${members} ends only for the members that leave`, async () => {
+    using world = await DaemonWorld.of(3);
+    const [n0, , n2] = world.daemons;
+    await n0.gcheck(`maintenance start ${members} -force`);
+    for (const name of ["n1", "n0", "n2"]) {
+      await world.pass(5_000);
+      await n0.gcheck(`maintenance end -nodes ${name}`);
+    }
+    const { events } = JSON.parse((await n2.gcheck("history -timeline -output json")).stdout);
+    const edits = events.filter(({ silence }) => silence !== undefined);
+    assertEquals(edits.map(({ change }) => change), ["added", "removed", "removed", "removed"]);
+    assertEquals(edits.slice(1).map(({ silence }) => silence.subject), ["n1", "n0", "n2"]);
+  });
+}
