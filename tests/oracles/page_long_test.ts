@@ -12,8 +12,8 @@ if (!hasChromium()) print("skipped: buttons and summaries: chromium is not insta
 Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() }, async (t) => {
   await using cluster = new TestCluster();
   const origin = `http://127.0.0.1:${freePort()}/`;
-  await cluster.add("web-1", { flags: [`-http=${new URL(origin).host}`] });
-  await cluster.add("web-2");
+  await cluster.add("web-1", { flags: [`-http=${new URL(origin).host}`, "-tags=rack=a"] });
+  await cluster.add("web-2", { flags: ["-tags=rack=b"] });
   await cluster.together();
   const gcheck = async (...args: string[]) => {
     const { code, stdout, stderr } = await cluster.origin.gcheck(args);
@@ -52,6 +52,25 @@ Deno.test({ name: "buttons and summaries in Chromium", ignore: !hasChromium() },
     await see(page, "The maintenance has ended.");
     const { silences } = JSON.parse(await gcheck("-output=json", "silence", "list"));
     assertEquals(silences.map(({ nodes }) => nodes), [["web-1"]]);
+  });
+
+  await t.step("a filter leaves out the maintenance of another member", async () => {
+    const card = page.getByRole("heading", { name: "In maintenance" });
+    for (const filter of ["nodes=web-2", "text=shop"]) {
+      await open("");
+      await card.waitFor();
+      await open(`?${filter}`);
+      await card.waitFor({ state: "detached" });
+      await page.getByRole("link", { name: "base", exact: true }).waitFor();
+      assertEquals(await card.count(), 0);
+    }
+    assertEquals(await page.locator(".headline").count(), 0);
+    await open("history?target=rack=b");
+    await see(page, "maintenance ended");
+    await open("history?target=rack=a");
+    await page.getByText("maintenance ended").waitFor({ state: "detached" });
+    await see(page, "maintenance started");
+    assertEquals(await page.getByText("maintenance ended").count(), 0);
   });
 
   await t.step("the CSV says that a member is in maintenance", async () => {

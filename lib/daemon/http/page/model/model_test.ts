@@ -587,6 +587,12 @@ Deno.test("a button that ends a maintenance says all that it ends", () => {
   const drained = { node: "a", drain: "failed" };
   assertEquals(describeRemoval(shared).label, "End for all its members");
   assertMatch(describeRemoval(shared, [drained]).question, /drain .* too: a\.$/);
+  const other = { ...shared, id: "other", nodes: ["a"] };
+  assertMatch(
+    describeRemoval(shared, [drained], [shared, other]).question,
+    /Still in another maintenance: a\./,
+  );
+  assertMatch(describeRemoval(shared, [drained], [shared]).question, /^[^.]+\. Alerts/);
   assertMatch(describeRemoval(recurring).question, /current window and all future ones/);
   assertMatch(describeRemoval({ ...recurring, active: false }).question, /all its future windows/);
   assertEquals(describeMaintenanceEnd([shared], { node: "c" }), undefined);

@@ -4,12 +4,15 @@
  */
 import type {
   CheckStateRecord,
+  RepairRecord,
   StatusRecord,
 } from "../../../../model/views/records/fleet_records.ts";
 import type {
   ScheduledCheckRecord,
   ScheduleRecord,
 } from "../../../../model/views/records/schedule_records.ts";
+import { coversMember, type SilenceRecord } from "../../../../model/views/silence_model.ts";
+import type { PageQuery } from "../data/route.ts";
 import { checksOf, scheduleTone } from "./cells.ts";
 import { compareUrgency, type FailingCheck, failingChecks } from "./problems.ts";
 import { finds } from "./search.ts";
@@ -42,6 +45,33 @@ export interface Section {
   readonly waiting: number;
   /** The checks that are not in `failing`. */
   readonly others: readonly ScheduledCheckRecord[];
+}
+
+/**
+ * Leaves out the schedules, silences and repairs that a filter does not select. The daemon has already applied
+ * `target` and `nodes` to the members.
+ */
+export function narrowStatus(
+  status: StatusRecord,
+  { target, nodes, text }: PageQuery,
+): StatusRecord {
+  if (!target && !nodes && !text) return status;
+  const members = status.nodes.map(({ node }) => node);
+  const applied = new Set(status.nodes.flatMap(({ schedules }) => schedules));
+  const isFound = (silence: SilenceRecord) =>
+    members.some((node) =>
+      coversMember(silence, node) && finds(text, { ...silence, node, reason: silence.comment })
+    );
+  return {
+    ...status,
+    schedules: status.schedules.filter(({ name }) => text || applied.has(name)),
+    silences: status.silences?.filter(isFound) ?? [],
+    nodes: status.nodes.map((member) => {
+      const isShown = (repair: RepairRecord) => finds(text, { ...repair, node: member.node });
+      const { repairs, repairing } = member;
+      return { ...member, repairs: repairs.filter(isShown), repairing: repairing.filter(isShown) };
+    }),
+  };
 }
 
 /** The sections of a status. With `text`, only the checks that match that filter are included. */

@@ -25,6 +25,17 @@ export function filterQuery(text: string, members: readonly MemberStatusRecord[]
   return { ...none, [namesMember(text, members) ? "nodes" : "text"]: text };
 }
 
+/** A URL names at most this many members. */
+const LISTED_MEMBERS_MAX = 100;
+
+/**
+ * The parameter `nodes` for the members of a target, since only the daemon knows whom an edit or a batch has
+ * affected. Undefined if they are too many.
+ */
+export function listSelected(names: ReadonlySet<string> | undefined): string | undefined {
+  return names && names.size <= LISTED_MEMBERS_MAX ? [...names].join(",") : undefined;
+}
+
 /** The input of the filter for the parameters of a URL. */
 export function formatFilter({ target, nodes, text = "" }: PageQuery): string {
   return target ?? nodes ?? (/^[^"]*[=<>~][^"]*$/.test(text) ? `"${text}"` : text);

@@ -14,12 +14,12 @@ import { isPattern } from "../../../../model/node_patterns.ts";
 import { checksOf } from "./cells.ts";
 import { counted, listText, scopeText } from "./words.ts";
 
-/** For each kind: the state of what it covers, and the button that ends it. */
+/** For each kind: its name, the state of what it covers, and the button that ends it. */
 export const KINDS = {
-  maintenance: { state: "in maintenance", end: "End maintenance" },
-  ack: { state: "acknowledged", end: "Withdraw" },
-  silence: { state: "silenced", end: "End silence" },
-  accept: { state: "accepted", end: "Withdraw" },
+  maintenance: { noun: "maintenance", state: "in maintenance", end: "End maintenance" },
+  ack: { noun: "acknowledgement", state: "acknowledged", end: "Withdraw" },
+  silence: { noun: "silence", state: "silenced", end: "End silence" },
+  accept: { noun: "acceptance", state: "accepted", end: "Withdraw" },
 } as const;
 
 /** The label, confirmation question and success message of a button. */
@@ -36,14 +36,20 @@ type DrainedMember = Pick<MemberStatusRecord, "node" | "drain">;
 export function describeRemoval(
   silence: SilenceRecord,
   members: readonly DrainedMember[] = [],
+  silences: readonly SilenceRecord[] = [],
 ): ActionWords {
   const { kind, active, cron, nodes, target } = silence;
-  const { state, end } = KINDS[kind];
+  const { noun, state, end } = KINDS[kind];
   const scope = scopeText(silence);
   const drained = members.filter(({ node, drain }) =>
     kind === "maintenance" && drain === "failed" && coversMember(silence, node)
   ).map(({ node }) => node);
-  const effects = "Alerts and repairs may start." +
+  const others = silences.filter(({ id }) => kind === "maintenance" && id !== silence.id);
+  const staying = members.map(({ node }) => node)
+    .filter((node) => coversMember(silence, node) && isInMaintenance(others, node));
+  const effects =
+    (staying.length > 0 ? `Still in another maintenance: ${listText(staying)}. ` : "") +
+    "Alerts and repairs may start where nothing else blocks them." +
     (drained.length > 0
       ? ` The drain of a failed roll-out may end too: ${listText(drained)}.`
       : "");
@@ -66,7 +72,7 @@ export function describeRemoval(
   const isOfOne = target === undefined && nodes?.length === 1 && !isPattern(nodes[0]!);
   return {
     label: kind === "maintenance" && !isOfOne ? "End for all its members" : end,
-    question: `No longer ${state}: ${scope}. ${effects}`,
+    question: `This ${noun} ends: ${scope}. ${effects}`,
     done: "It has ended.",
   };
 }

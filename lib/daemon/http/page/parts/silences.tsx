@@ -70,7 +70,7 @@ export function Silences(
 function Row({ silence }: { silence: SilenceRecord }): VNode {
   const { id, kind, effects, active, author, comment, cron, starts_at, ends_at } = silence;
   const { state } = KINDS[kind];
-  const members = useStatus({}).data?.nodes;
+  const { nodes: members, silences } = useStatus({}).data ?? {};
   return (
     <div class="item">
       <div class="lines">
@@ -97,7 +97,7 @@ function Row({ silence }: { silence: SilenceRecord }): VNode {
       </div>
       <Action
         right="silence"
-        {...describeRemoval(silence, members)}
+        {...describeRemoval(silence, members, silences)}
         method="DELETE"
         path={`silences/${encodeURIComponent(id)}`}
       />

@@ -5,10 +5,11 @@
 import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import type { Route } from "../data/route.ts";
 import { useStatus } from "../data/status.tsx";
+import { listSelected } from "../model/search.ts";
 import { Changes } from "../parts/changes.tsx";
 import { Choice, Filter } from "../parts/controls.tsx";
 import { Range, Selection } from "../parts/history.tsx";
-import { Heading, Loaded } from "../parts/layout.tsx";
+import { Empty, Heading, Loaded } from "../parts/layout.tsx";
 
 const KINDS = [["", "changes"], ["commands", "changes and commands"]] as const;
 
@@ -27,7 +28,11 @@ export function ChangesView({ route }: { route: Route }): VNode {
           const names = new Set(status.nodes.map(({ node }) => node));
           // Pass a member name to the daemon as `nodes`, because only the daemon knows which members ran a
           // batch.
-          const query = names.has(text ?? "") ? { nodes: text, check } : { nodes, check, text };
+          const selected = nodes ?? listSelected(target ? names : undefined);
+          const query = names.has(text ?? "")
+            ? { nodes: text, check }
+            : { nodes: selected, check, text };
+          if (names.size === 0) return <Empty>No member is selected.</Empty>;
           return (
             <div class="card">
               <Changes route={route} query={query} only={target ? names : undefined} first={50} />

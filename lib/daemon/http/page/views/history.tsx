@@ -7,10 +7,10 @@ import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import type { Route } from "../data/route.ts";
 import { isChange } from "../model/events.ts";
-import { findsEvent } from "../model/search.ts";
+import { findsEvent, listSelected } from "../model/search.ts";
 import { Choice, Filter } from "../parts/controls.tsx";
 import { Events, Gaps, Range, Selection, useHistory } from "../parts/history.tsx";
-import { Heading, Loaded } from "../parts/layout.tsx";
+import { Empty, Heading, Loaded } from "../parts/layout.tsx";
 
 const KINDS = [["", "all events"], ["changes", "changes by operators"]] as const;
 
@@ -34,7 +34,10 @@ export function HistoryView({ route }: { route: Route }): VNode {
 function OfTarget({ route }: { route: Route }): VNode {
   return (
     <Loaded resource={useStatus(route.query)}>
-      {({ nodes }) => <List route={route} only={new Set(nodes.map(({ node }) => node))} />}
+      {({ nodes }) =>
+        nodes.length === 0
+          ? <Empty>No member is selected.</Empty>
+          : <List route={route} only={new Set(nodes.map(({ node }) => node))} />}
     </Loaded>
   );
 }
@@ -49,7 +52,7 @@ function List({ route, only }: { route: Route; only?: ReadonlySet<string> }): VN
   const isShown = (event: HistoryEventRecord) =>
     findsEvent(text, event) && (isChange(event) || showsAllEvents(event.node));
   return (
-    <Loaded resource={useHistory(route, { nodes, check })}>
+    <Loaded resource={useHistory(route, { nodes: nodes ?? listSelected(only), check })}>
       {(history) => (
         <>
           <Gaps history={history} query={route.query} only={only} />

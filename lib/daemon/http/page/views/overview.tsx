@@ -16,7 +16,7 @@ import { useResource } from "../data/resource.ts";
 import { href, type PageQuery, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
-import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
+import { flappingTexts, narrowStatus, type Section, sectionsOf } from "../model/overview.ts";
 import { describeExpired } from "../../../../model/views/view/expired.ts";
 import { describeSpan, listOccurrence } from "../model/occurrences.ts";
 import { absences, type FailingCheck, listStarts, openAbsences } from "../model/problems.ts";
@@ -60,11 +60,11 @@ import { describeNotice } from "../../../../model/views/view/notices.ts";
 /** The view `#/`. */
 export function Overview({ route }: { route: Route }): VNode {
   const resource = useStatus(route.query);
-  const { target, nodes: names } = route.query;
+  const { target, nodes: names, text } = route.query;
   const past = useAvailability(route, { target, nodes: names });
   const { batches = [] } = useResource<BatchesRecord>("batches", ["batches"]).data ?? {};
   // The list of batches does not say on which members each has run.
-  const isFiltered = Boolean(target || names);
+  const isFiltered = Boolean(target || names || text);
   return (
     <>
       <Heading title="Overview">
@@ -73,13 +73,17 @@ export function Overview({ route }: { route: Route }): VNode {
       </Heading>
       <Loaded resource={resource}>
         {(status) => {
-          const { schedules, problems, nodes, silences = [] } = status;
+          const { schedules, problems } = status;
+          const found = narrowStatus(status, route.query);
+          const { nodes, silences = [] } = found;
+          const shown = { ...status, schedules: found.schedules };
           const inMaintenance = silences.filter(({ kind, active }) =>
             kind === "maintenance" && active
           );
           return (
             <>
-              <Headline status={status} stale={resource.stale} />
+              {/* A verdict on the checks that a search has found would read as one on all. */}
+              {!text && <Headline status={shown} stale={resource.stale} />}
               {schedules.length === 0
                 ? <FirstSchedule />
                 : problems.map((line) => <Caution key={line}>Incomplete: {line}.</Caution>)}
@@ -90,10 +94,10 @@ export function Overview({ route }: { route: Route }): VNode {
                 <Caution key={line}>Setup: {line}.</Caution>
               ))}
               <div class="columns">
-                <Sections status={status} query={route.query} past={past} />
+                <Sections status={shown} query={route.query} past={past} />
                 <div class="stack">
                   <Rollouts batches={batches} />
-                  <Drained status={status} />
+                  <Drained status={{ ...status, nodes: foundMembers(text, status.nodes) }} />
                   <PastDeploys />
                   <LatestChanges
                     members={nodes}
