@@ -7,6 +7,7 @@ import type { Edited } from "./author.ts";
 import type { History, TimelineEvent } from "./fleet_model.ts";
 import { foldNames } from "./name_list.ts";
 import type { BatchInfo } from "./read_model.ts";
+import { plural } from "./text/counts.ts";
 
 /**
  * The newest `limit` events before `untilMs`. A page never splits the events of one millisecond, so that the
@@ -52,6 +53,9 @@ export function describeReach(
   const target = [names, where].filter(Boolean).join(" with ") || "all members";
   const { answered = 0, targeted = 0 } = counts ?? {};
   const share = answered < targeted ? `${answered} of ${targeted}` : "";
+  if (ranOn === undefined && answered === 0 && targeted > 0) {
+    return `0 of ${plural(targeted, "member")} (target: ${target})`;
+  }
   if (ranOn === undefined || ranOn === target) return share ? `${target} (${share})` : target;
   return isBrief && !names && !where ? ranOn : `${ranOn} (target: ${target})`;
 }
