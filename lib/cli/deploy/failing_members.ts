@@ -115,6 +115,15 @@ export class FailingMembers {
     return this.#isDamaged(node) && (this.#isHit(node) || !this.#isIrreversible);
   }
 
+  /** Whether an earlier step has broken a member, which this step is to mend, and can be rolled back on. */
+  awaitsFix(node: string): boolean {
+    const { index } = this.#facts;
+    return !this.#isIrreversible && this.#changing.has(node) &&
+      this.#listOpen(node).some(({ since, until, nodes }) =>
+        since < index && until === index && nodes.includes(node)
+      );
+  }
+
   /** Whether an earlier step, or an earlier try, has broken a member. */
   #isDamaged(node: string): boolean {
     const isOfTry = (failure: OpenFailure) =>

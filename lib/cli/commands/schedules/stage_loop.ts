@@ -31,6 +31,8 @@ export interface StageLoop {
   select(queue: readonly string[]): Promise<readonly string[]>;
   /** Whether a member needs the version at once. A stage with such members has no others. */
   isUrgent(node: string): boolean;
+  /** Whether an earlier step has broken a member until it gets the version. One such member joins `resumed`. */
+  awaitsFix(node: string): boolean;
   /** Whether the stage that begins with this member has the size of the first one. */
   isCanary(node: string): boolean;
   /** `untried`: no member could try the version, so the next stage has the same size. */
@@ -39,7 +41,7 @@ export interface StageLoop {
 
 /** Runs the stages, up to the first that fails. */
 export async function runStages(
-  { order, sizes, count, resumed, select, isUrgent, isCanary, run, passed }: StageLoop,
+  { order, sizes, count, resumed, select, isUrgent, awaitsFix, isCanary, run, passed }: StageLoop,
 ): Promise<void> {
   const rollout = resolveRollout(sizes, count);
   let queue = order;
@@ -53,7 +55,8 @@ export async function runStages(
     const urgent = queue.filter((node) => isUrgent(node));
     const next = urgent.length > 0 ? urgent : queue;
     if (isCanary(next[0]!)) size = sizeOfStage(rollout, 1);
-    const added = earlier.length > 0 ? earlier : next.slice(0, size);
+    const broken = queue.find((node) => !resumed.includes(node) && awaitsFix(node)) ?? [];
+    const added = earlier.length > 0 ? earlier.concat(broken) : next.slice(0, size);
     queue = [...new Set(queue).difference(new Set(added))];
     const isLast = queue.length === 0;
     const end = await run({ number, added, isFirst: passed === 0, isLast, waiting: queue });
