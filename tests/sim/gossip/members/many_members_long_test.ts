@@ -245,11 +245,19 @@ Deno.test("the maintenance of one of 10,000 members ends, and that of all others
   const time = new VirtualTime();
   const members = numbered(SIZE, (index) => ({ name: `web-${index}.example.org`, tags: {} }));
   const times = { createdAtMs: 0, endsAtMs: time.wallMs() + 60_000 };
-  const all = { id: "00000000", kind: "maintenance", nodes: ["web-*"], comment: "", ...times };
+  const all = {
+    id: "00000000",
+    kind: "maintenance",
+    nodes: ["web-*"],
+    author: "bo",
+    comment: "",
+    ...times,
+  };
   const api = { members: () => members, silences: () => [all], status: () => ({ members: [] }) };
   const staying: string[] = [];
   const writer = {
     addSilence(silence: SilenceInfo) {
+      assertEquals(silence.author, "bo");
       staying.push(...decodeSilence(encodeSilence(silence)).nodes!);
       return { receipts: [] };
     },
