@@ -27,6 +27,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.11.0", commit: "54c4f9210882f41165c2e3c2c5e1bef72ce91ff2" },
   { version: "0.12.0", commit: "7f887ce89cb201f6e4b7ed0ab8153b26e7d518e9" },
   { version: "0.13.0", commit: "f61b03d719971688c29adc7fc294621ee7864e6f" },
+  { version: "0.14.0", commit: "65927a725eed94e87bcb2e3aab01346d75a6494e" },
 ];
 
 /** Those of the releases that must work in one cluster with this version: the last one. */
