@@ -31,9 +31,10 @@ const SEEDS_PER_JOB = 25;
  */
 const CPU_SECONDS: Readonly<Record<string, number>> = {
   "tests/sim/operations/deploy_model": 500,
-  "tests/sim/operations/schedules": 350,
+  "tests/sim/operations/deploys": 250,
   "tests/sim/monitoring/alerts": 140,
   "tests/sim/monitoring/alert_model": 110,
+  "tests/sim/operations/schedules": 100,
   "tests/sim/checks/change_model": 50,
   "tests/sim/operations/security": 50,
 };

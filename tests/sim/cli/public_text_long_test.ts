@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { DEPLOYMENT, DEPLOYMENTS } from "../../../lib/operations/deployments/record.ts";
 import { parseReceivers } from "../../../lib/monitoring/alerts/receiver_settings.ts";
-import { managed, OLD, startLab } from "../operations/schedules/deploy_lab.ts";
+import { managed, OLD, startLab } from "../operations/deploys/deploy_lab.ts";
 import { check, repaired } from "../simulator/daemons.ts";
 import { shopRole } from "../simulator/service.ts";
 import { assertNowhere, HTTP, readPublicText } from "./public_text.ts";

@@ -8,7 +8,7 @@ import { decodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { VERSIONS } from "../../../lib/operations/deployments/versions.ts";
 import { formatAllowedSigner } from "../../../lib/operations/security/allowed_signers.ts";
 import { generateSigningKey, parseSigningKey } from "../../../lib/operations/security/signing.ts";
-import { fleetOf, managed, startLab } from "../operations/schedules/deploy_lab.ts";
+import { fleetOf, managed, startLab } from "../operations/deploys/deploy_lab.ts";
 
 const SSH = "-server ssh://n0 -sign ada";
 const KEYS = { ada: generateSigningKey(), bob: generateSigningKey() };

@@ -3,7 +3,7 @@
  * @module
  */
 import { JOURNAL_SCHEMA } from "../../../lib/daemon/journal/schema.ts";
-import { fleetOf, managed, startLab } from "../../sim/operations/schedules/deploy_lab.ts";
+import { fleetOf, managed, startLab } from "../../sim/operations/deploys/deploy_lab.ts";
 import { check, notifying, repaired, WorldDaemon } from "../../sim/simulator/daemons.ts";
 import { shopRole } from "../../sim/simulator/service.ts";
 import { StateSampler } from "./samples.ts";
@@ -38,9 +38,10 @@ async function deploy({ files, run, world }) {
     return run("deploy fleet.json -stage-delay 0s", expected);
   };
   files.password = "first-password";
-  files["fleet.json"] = fleetOf({ shop: { nodes: "n0,n1" } }, {
-    db: { nodes: "n*", file: "password" },
-  });
+  files["fleet.json"] = fleetOf(
+    { shop: { nodes: "n0,n1" } },
+    { db: { nodes: "n*", file: "password" } },
+  );
   await release({ a: "one" }, 0);
   await release({ a: "two", b: "two" }, 0);
   await run("rollback shop");

@@ -1,6 +1,6 @@
 /** Rollbacks of first installations, with a doubtful baseline, and of what an action has built. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { startLab } from "../../operations/schedules/deploy_lab.ts";
+import { startLab } from "../../operations/deploys/deploy_lab.ts";
 import { DaemonWorld } from "../../simulator/daemons.ts";
 import { shopRole } from "../../simulator/service.ts";
 import { FIRST_VERSIONS, makeRole, ShopHost } from "./shop.ts";

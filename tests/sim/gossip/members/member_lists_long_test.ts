@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { packTemplate } from "../../../../lib/checks/templates/packed.ts";
 import { renderFile } from "../../../../lib/checks/templates/render.ts";
-import { managed, startLab } from "../../operations/schedules/deploy_lab.ts";
+import { managed, startLab } from "../../operations/deploys/deploy_lab.ts";
 import { check, DaemonWorld, notifying } from "../../simulator/daemons.ts";
 
 /** The names of the web servers, as a template on a member lists them. */

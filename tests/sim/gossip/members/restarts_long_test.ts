@@ -1,6 +1,6 @@
 /** What remains of members that were renamed or have stayed down, and a deploy while one stays down. */
 import { assertEquals, assertLess, assertMatch, assertNotMatch } from "@std/assert";
-import { fleetOf, managed, startLab } from "../../operations/schedules/deploy_lab.ts";
+import { fleetOf, managed, startLab } from "../../operations/deploys/deploy_lab.ts";
 import { DaemonWorld, repaired, WorldDaemon } from "../../simulator/daemons.ts";
 
 const MINUTE = 60_000;
@@ -123,9 +123,10 @@ Deno.test("while a member stays off after a power cut, only the stored versions 
   using lab = await startLab(4, { isKeyed: true });
   const { world, files } = lab;
   const deploy = (word, expected) => {
-    files["fleet.json"] = fleetOf({ app: { nodes: "n0,n1,n2" } }, {
-      db: { nodes: "n0,n1,n2", file: "password" },
-    });
+    files["fleet.json"] = fleetOf(
+      { app: { nodes: "n0,n1,n2" } },
+      { db: { nodes: "n0,n1,n2", file: "password" } },
+    );
     files["password"] = `${word}-password`;
     files["app.json"] = {
       conf: managed("/srv/conf", word),

@@ -5,8 +5,8 @@
 import { Client } from "../../../../lib/daemon/api/client.ts";
 import { tryDecode } from "../../../../lib/base/msgpack_codec.ts";
 import { DEPLOYMENT, DEPLOYMENTS } from "../../../../lib/operations/deployments/record.ts";
-import { makeFileContext } from "../schedules/deploy_lab.ts";
-import { toOldStage } from "../schedules/old_stage.ts";
+import { makeFileContext } from "../deploys/deploy_lab.ts";
+import { toOldStage } from "../deploys/old_stage.ts";
 import { CLIENT_PORT } from "../../simulator/daemons.ts";
 import { startCommand } from "../../simulator/gcheck.ts";
 import { SeededRandom } from "../../simulator/time.ts";

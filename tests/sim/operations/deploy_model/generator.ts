@@ -150,10 +150,12 @@ function drawFix(random: SeededRandom, size: number): Plot {
 
 /** A release passes its deploy, fails later, and is rolled back. */
 function drawRollback(random: SeededRandom, size: number): Plot {
-  const edits = random.pick([["release"], ["interface"], ["release", "migration"], [
-    "release",
-    "port",
-  ]]);
+  const edits = random.pick([
+    ["release"],
+    ["interface"],
+    ["release", "migration"],
+    ["release", "port"],
+  ]);
   const outage = drawOutage(random, size);
   const stuck = random.chance(0.3) ? random.pick(outage.nodes) : undefined;
   const rollback: Round = {
@@ -201,8 +203,10 @@ function drawInstaller(random: SeededRandom, size: number): Plot {
 
 /** One or two deploys are cancelled. The next one is good or bad, and may lose its client too. */
 function drawCancelled(random: SeededRandom): Plot {
-  const drawEdits =
-    () => ["release", ...random.pick([[], [], [], ...MORE_EDITS.map((it) => [it])])];
+  const drawEdits = () => [
+    "release",
+    ...random.pick([[], [], [], ...MORE_EDITS.map((it) => [it])]),
+  ];
   const drawEnd = () => ({
     kind: random.pick(CLIENT_ENDS),
     at: "restart",

@@ -77,10 +77,10 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
   },
   "4: only the balancer sees that a rollback needs its next step": {
     balancer: "each",
-    rounds: [{ edits: ["release", "port"] }, {
-      ...ROLLBACK,
-      outage: { ...ALL_SICK, kind: "crash" },
-    }],
+    rounds: [
+      { edits: ["release", "port"] },
+      { ...ROLLBACK, outage: { ...ALL_SICK, kind: "crash" } },
+    ],
   },
   "4: a client is rolled back before its backend": { rounds: [{ edits: ["interface"] }, ROLLBACK] },
   "5: a bad new file is deployed three times": {

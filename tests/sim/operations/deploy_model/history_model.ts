@@ -9,7 +9,7 @@
  * @module
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { fleetOf, managed, startLab } from "../schedules/deploy_lab.ts";
+import { fleetOf, managed, startLab } from "../deploys/deploy_lab.ts";
 import { PromiseTally } from "../../promise_tally.ts";
 import { trySeeds } from "../../seed_program.ts";
 import { check } from "../../simulator/daemons.ts";

@@ -1,7 +1,7 @@
 /** Seeds of the model of `gcheck rollback`, and written histories. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { seeds } from "../../../support/seeds.ts";
-import { fleetOf, managed, startLab } from "../schedules/deploy_lab.ts";
+import { fleetOf, managed, startLab } from "../deploys/deploy_lab.ts";
 import { check } from "../../simulator/daemons.ts";
 import { playHistory } from "./history_model.ts";
 

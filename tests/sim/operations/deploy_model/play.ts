@@ -2,7 +2,7 @@
  * Plays a story on whole daemons, through `gcheck`, and records what happens.
  * @module
  */
-import { makeFileContext } from "../schedules/deploy_lab.ts";
+import { makeFileContext } from "../deploys/deploy_lab.ts";
 import { DaemonWorld } from "../../simulator/daemons.ts";
 import { checkTrace } from "./checker.ts";
 import { type RunningClient, startClient } from "./client.ts";

@@ -16,17 +16,18 @@ export const STORED_STORIES: Record<string, Story> = {
     seed: 139,
     size: 3,
     restartsItself: true,
-    rounds: [{
-      edits: ["migration"],
-      disturbances: [{ kind: "power cut", at: "before", isElsewhere: true, forMs: 25000 }, {
-        kind: "new member",
-        at: "restart",
-        skips: 2,
-        afterMs: 3,
-      }],
-      staysAway: true,
-      sequel: "repeat",
-    }, { edits: ["port"], disturbances: [], sequel: "rollback" }],
+    rounds: [
+      {
+        edits: ["migration"],
+        disturbances: [
+          { kind: "power cut", at: "before", isElsewhere: true, forMs: 25000 },
+          { kind: "new member", at: "restart", skips: 2, afterMs: 3 },
+        ],
+        staysAway: true,
+        sequel: "repeat",
+      },
+      { edits: ["port"], disturbances: [], sequel: "rollback" },
+    ],
   },
   "an old failure keeps no member drained": {
     seed: 88,
@@ -41,20 +42,17 @@ export const STORED_STORIES: Record<string, Story> = {
     size: 2,
     rounds: [{
       edits: ["tuning", "password", "port"],
-      disturbances: [{ kind: "client dies", at: "restart", afterMs: 12, forMs: 25000 }, {
-        kind: "full disk",
-        at: "before",
-        isElsewhere: true,
-      }],
+      disturbances: [
+        { kind: "client dies", at: "restart", afterMs: 12, forMs: 25000 },
+        { kind: "full disk", at: "before", isElsewhere: true },
+      ],
       sequel: "repeat",
     }, {
       edits: ["release", "password", "port"],
-      disturbances: [{ kind: "Ctrl-C", at: "restart", skips: 1, afterMs: 8, isElsewhere: true }, {
-        kind: "new member",
-        at: "restart",
-        afterMs: 12,
-        forMs: 3000,
-      }],
+      disturbances: [
+        { kind: "Ctrl-C", at: "restart", skips: 1, afterMs: 8, isElsewhere: true },
+        { kind: "new member", at: "restart", afterMs: 12, forMs: 3000 },
+      ],
       sequel: "old files",
     }],
   },
@@ -84,12 +82,10 @@ export const STORED_STORIES: Record<string, Story> = {
     }, {
       edits: ["takeover"],
       flaw: "misread password",
-      disturbances: [{ kind: "kill", at: "before" }, {
-        kind: "new member",
-        at: "restart",
-        afterMs: 12,
-        isElsewhere: true,
-      }],
+      disturbances: [
+        { kind: "kill", at: "before" },
+        { kind: "new member", at: "restart", afterMs: 12, isElsewhere: true },
+      ],
       sequel: "repeat",
     }],
   },
@@ -134,11 +130,14 @@ export const STORED_STORIES: Record<string, Story> = {
     seed: 731079,
     size: 2,
     hasThreshold: true,
-    rounds: [{ edits: ["rename"], flaw: "bad proxy", retries: 1 }, {
-      edits: ["job", "tuning"],
-      flaw: "misread password",
-      disturbances: [{ kind: "new member", at: "before" }],
-    }],
+    rounds: [
+      { edits: ["rename"], flaw: "bad proxy", retries: 1 },
+      {
+        edits: ["job", "tuning"],
+        flaw: "misread password",
+        disturbances: [{ kind: "new member", at: "before" }],
+      },
+    ],
   },
   "the canary of a new password is watched, although the others are locked out": {
     seed: 822033,
@@ -200,10 +199,13 @@ export const STORED_STORIES: Record<string, Story> = {
     hasThreshold: true,
     restartsItself: true,
     rounds: [{
-      followsCancelled: [{
-        edits: ["release", "port"],
-        end: { kind: "client dies", at: "restart", skips: 1, afterMs: 5077 },
-      }, { edits: ["release", "password"], end: { kind: "Ctrl-C", at: "restart", afterMs: 379 } }],
+      followsCancelled: [
+        {
+          edits: ["release", "port"],
+          end: { kind: "client dies", at: "restart", skips: 1, afterMs: 5077 },
+        },
+        { edits: ["release", "password"], end: { kind: "Ctrl-C", at: "restart", afterMs: 379 } },
+      ],
       edits: ["release"],
       disturbances: [],
       staysAway: true,

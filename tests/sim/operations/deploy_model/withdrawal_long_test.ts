@@ -118,9 +118,8 @@ Deno.test("keepers roll back only if a member has had their failure and their ve
     const keepers = { ...facts.keepers, hasEndedOldFailure: false };
     return widen({ ...RUNNING, open, partialAbort }, { ...facts, keepers, passing: ["n1"] })?.type;
   };
-  assertEquals([decide(2, ["n0", "n1"]), decide(2, ["n0"]), decide(1, ["n0", "n1"])], [
-    "all",
-    undefined,
-    undefined,
-  ]);
+  assertEquals(
+    [decide(2, ["n0", "n1"]), decide(2, ["n0"]), decide(1, ["n0", "n1"])],
+    ["all", undefined, undefined],
+  );
 });

@@ -145,16 +145,16 @@ Deno.test("after a late failure the others wait, healthy, until five stable minu
   await world.pass(2 * MINUTE);
   isCrashing = false;
   await world.pass(4 * MINUTE);
-  assertEquals([loaded()[1], other.member.daemon.schedules.wasHealthy("shop")], [
-    "conf-0-fine",
-    true,
-  ]);
+  assertEquals(
+    [loaded()[1], other.member.daemon.schedules.wasHealthy("shop")],
+    ["conf-0-fine", true],
+  );
   assertMatch(world.web.take().join("\n"), /crashed twice within 5m after the change of "conf"/);
   await world.pass(2 * MINUTE);
-  assertEquals([loaded(), (await first.gcheck("status")).status], [
-    Array(2).fill("conf-1-fine"),
-    0,
-  ]);
+  assertEquals(
+    [loaded(), (await first.gcheck("status")).status],
+    [Array(2).fill("conf-1-fine"), 0],
+  );
 });
 
 Deno.test("a member that has missed a block gets it with its lease", async () => {

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { planArchive } from "../../../../lib/checks/repairs/archive.ts";
 import { mustRun } from "../../../support/process.ts";
 import { shopRole } from "../../simulator/service.ts";
-import { managed, startHosts } from "./deploy_lab.ts";
+import { managed, startHosts } from "../deploys/deploy_lab.ts";
 
 const [OLD, NEW] = ["correct-horse-7", "battery-staple-8"];
 const PATH = "/srv/shop/a";

@@ -162,10 +162,10 @@ Deno.test("a member that has just crashed keeps no change from the others", asyn
       "-timeout 4s secret set key -nodes n*",
       "second-value",
     );
-    assertEquals([status, stdout.split("\n")[0]], [
-      3,
-      "secret key changed, version 2: on 2 of 3 members",
-    ]);
+    assertEquals(
+      [status, stdout.split("\n")[0]],
+      [3, "secret key changed, version 2: on 2 of 3 members"],
+    );
     await n2.start();
     await world.pass(10_000);
     n2.kill();

@@ -304,11 +304,10 @@ Deno.test("a check with `after` runs whatever the outcome before it", async () =
   };
   await member.gcheck("check checks.json", { file });
   const [first, second] = world.repairs;
-  assertEquals([first.check, second.check, second.startMs > first.endMs], [
-    "first",
-    "second",
-    true,
-  ]);
+  assertEquals(
+    [first.check, second.check, second.startMs > first.endMs],
+    ["first", "second", true],
+  );
 });
 
 Deno.test("history -diff says of a change that a crash has cut short that it was rolled back", async () => {

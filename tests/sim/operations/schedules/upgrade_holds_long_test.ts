@@ -4,7 +4,7 @@ import { encodeMessage, tryDecode } from "../../../../lib/base/msgpack_codec.ts"
 import { RUN_STATE } from "../../../../lib/monitoring/collectors/codec.ts";
 import { check, notifying, repaired } from "../../simulator/daemons.ts";
 import { shopRole } from "../../simulator/service.ts";
-import { fleetOf, OLD, startLab } from "./deploy_lab.ts";
+import { fleetOf, OLD, startLab } from "../deploys/deploy_lab.ts";
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;

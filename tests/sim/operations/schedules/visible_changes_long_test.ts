@@ -241,11 +241,10 @@ Deno.test("schedule add returns when its folder would survive the daemon, or war
     return write(...args);
   };
   const quick = await add({ version: 1 });
-  assertEquals([quick.status, quick.stderr, chunks.size], [
-    0,
-    "",
-    n0.machine.chunkFiles.chunks.size,
-  ]);
+  assertEquals(
+    [quick.status, quick.stderr, chunks.size],
+    [0, "", n0.machine.chunkFiles.chunks.size],
+  );
   delayMs = 15_000;
   const slow = await add({ version: 2 });
   assertMatch(slow.stderr, /may have the only copy .* n1 did not get them within -timeout 20s/);
@@ -273,11 +272,14 @@ Deno.test("-wait ends when a service's change is rolled back everywhere, and the
   const [n0] = world.daemons;
   const shops = world.daemons.map((each) => new WorldService(each, world, { a: "one" }));
   const add = (a) => n0.gcheck(`${ADD} -wait -max-repairing 1`, { file: shopRole({ a }) });
-  assertEquals([(await add("two")).status, shops.map(({ loaded }) => loaded)], [0, [
-    "two",
-    "two",
-    "two",
-  ]]);
+  assertEquals(
+    [(await add("two")).status, shops.map(({ loaded }) => loaded)],
+    [0, [
+      "two",
+      "two",
+      "two",
+    ]],
+  );
   for (const text of ["dies", "refused", "sick"]) {
     const { status, stdout } = await add(text);
     assertMatch(stdout, /passes on 0 members, and fails on 3\n$/);

@@ -56,11 +56,10 @@ Deno.test("forgotten voters are replaced, and a repair that runs meanwhile keeps
     assertEquals(await retire(world, daemon), "");
   }
   const { arbiters, state } = await shown(slow);
-  assertEquals([arbiters, state, world.repairs.length], [
-    ["n3", "n4", "n5", "n6", "n7"],
-    "active",
-    1,
-  ]);
+  assertEquals(
+    [arbiters, state, world.repairs.length],
+    [["n3", "n4", "n5", "n6", "n7"], "active", 1],
+  );
   await assertRepairs(world, waiting);
   assertEquals(mostAtOnce(world.repairs), 1);
 });

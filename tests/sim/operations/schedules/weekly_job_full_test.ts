@@ -152,11 +152,10 @@ Deno.test("a job waits for hours while turns advance, and is overdue after an ho
   await world.pass(30 * MINUTE);
   await origin.start();
   await world.pass(28 * MINUTE);
-  assertEquals([origin.machine.repairs.length, other.machine.repairs.length, world.web.take()], [
-    1,
-    1,
-    [],
-  ]);
+  assertEquals(
+    [origin.machine.repairs.length, other.machine.repairs.length, world.web.take()],
+    [1, 1, []],
+  );
   await world.pass(5 * MINUTE);
   assertMatch(world.web.take().join(), /it has not run weekly in time/);
 });

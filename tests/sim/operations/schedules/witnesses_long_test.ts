@@ -1,6 +1,6 @@
 /** Which runs of a daemon use witnesses, and what ends a witness although its file is unchanged. */
 import { assertEquals } from "@std/assert";
-import { fleetOf, managed, shop, withSecret } from "./deploy_lab.ts";
+import { fleetOf, managed, shop, withSecret } from "../deploys/deploy_lab.ts";
 
 /** Returns a function that says how a file was read during some work: by a `witness`, or by a `probe`. */
 function watchReads({ machine }, watched: string) {

@@ -52,9 +52,8 @@ function* checkReport(trace: Trace): Generator<Violation> {
     for (const { node, schedule, files } of source === wanted ? end!.services : []) {
       const isOfCancelled = includes(files, cancelled![schedule]) &&
         !includes(files, old[schedule]);
-      const { unfinished_on: named = [] } = record?.schedules.find((it) =>
-        it.schedule === schedule
-      ) ?? {};
+      const { unfinished_on: named = [] } =
+        record?.schedules.find((it) => it.schedule === schedule) ?? {};
       if (
         !isOfCancelled || isDeployed(trace, schedule) || isKeptFromCancelled(trace, schedule)
       ) continue;

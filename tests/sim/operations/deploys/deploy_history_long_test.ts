@@ -126,11 +126,14 @@ Deno.test("deploy asks again if the plan has grown, and after the canary if told
     await lab.run("deploy app.json -confirm-canary", 1, typing(answer)),
     "the new plan",
   );
-  assertEquals([asked.map((each) => each.split(" ")[0]), lab.running()], [[
-    "Deploy",
-    "Deploy",
-    "Schedule",
-  ], "one"]);
+  assertEquals(
+    [asked.map((each) => each.split(" ")[0]), lab.running()],
+    [[
+      "Deploy",
+      "Deploy",
+      "Schedule",
+    ], "one"],
+  );
 });
 
 Deno.test("-only deploys a part, but neither prunes nor splits a secret", async () => {
@@ -142,10 +145,10 @@ Deno.test("-only deploys a part, but neither prunes nor splits a secret", async 
   await run("deploy fleet.json -only other -prune", 2);
   await run("plan fleet.json -only typo", 2);
   await run("deploy fleet.json -only other");
-  assertEquals([lab.texts("/srv/other"), lab.values()], [
-    ["new", "new"],
-    Array(3).fill("first-password"),
-  ]);
+  assertEquals(
+    [lab.texts("/srv/other"), lab.values()],
+    [["new", "new"], Array(3).fill("first-password")],
+  );
 });
 
 Deno.test("likely mistakes are named, and a fleet file with a name prunes only its own", async () => {

@@ -74,11 +74,10 @@ Deno.test("a single earlier restart exempts nothing, and the crash comes with it
   await shop.world.pass(5_000);
   const text = await shop.deploy(scripted("late"), 1);
   assertMatch(text, /a crash after the change: shop.service ended[^]*\| no such table/);
-  assertEquals([shop.reached("late"), ...shop.hosts.map((it) => it.started.at(-1))], [
-    1,
-    "one",
-    "one",
-  ]);
+  assertEquals(
+    [shop.reached("late"), ...shop.hosts.map((it) => it.started.at(-1))],
+    [1, "one", "one"],
+  );
 });
 
 Deno.test("a service that starts for the first time is watched", async () => {

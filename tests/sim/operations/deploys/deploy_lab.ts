@@ -124,9 +124,10 @@ export async function withSecret() {
     files[`${name}.json`] = { env: managed(`/srv/${name}`, "{{secrets.db}}") };
   }
   files["other.json"] = check("other");
-  files["fleet.json"] = fleetOf({ db: {}, other: {}, app: {} }, {
-    db: { nodes: "n*", file: "password" },
-  });
+  files["fleet.json"] = fleetOf(
+    { db: {}, other: {}, app: {} },
+    { db: { nodes: "n*", file: "password" } },
+  );
   files.password = "first-password";
   await run("deploy fleet.json");
   await run("deploy outside.json -nodes n*");

@@ -36,11 +36,10 @@ for (const [size, keys] of [[1, {}], [3, { every: "2s" }], [2, { drain: "2s" }]]
     }
     files["shop.json"] = shopRole({ a: "two", b: "one", c: "leaks" });
     const { result, schedules: [record] } = JSON.parse(await run("deploy fleet.json -o json", 1));
-    assertEquals([result, record.result, record.failures[0].check], [
-      "failed",
-      "rolled_back",
-      "runs",
-    ]);
+    assertEquals(
+      [result, record.result, record.failures[0].check],
+      ["failed", "rolled_back", "runs"],
+    );
     assertEquals([record.rollback_failures, record.not_rolled_back], [[], []]);
     assertEquals(states(lab), Array(size).fill("one one/one one"));
     assertEquals(touched(lab).map(({ member }) => member.name), record.reached);
@@ -88,12 +87,10 @@ Deno.test("plan and deploy name the member on which an acceptance withholds a ch
   files["app.json"] = role("two");
   const { schedules: [{ steps, silenced }] } = JSON.parse(await run("plan app.json -o json"));
   const step = steps.find(({ kind }) => kind === "silenced");
-  assertEquals([step.check, step.nodes, "isAccepted" in step, silenced], [
-    "conf",
-    ["n1"],
-    false,
-    [],
-  ]);
+  assertEquals(
+    [step.check, step.nodes, "isAccepted" in step, silenced],
+    ["conf", ["n1"], false, []],
+  );
   assertStringIncludes(await run("deploy app.json"), "not changed on n1: app/conf is accepted");
   assertEquals([lab.texts("/srv/conf"), lab.texts("/srv/motd")], [["two", "one"], ["two", "two"]]);
   await run("plan app.json -strict");
@@ -140,10 +137,10 @@ Deno.test("each schedule ends before the next begins, and a cron schedule is onl
   for (const member of world.daemons) member.break("db", "app", "night");
   world.daemons[0].machine.repairMs = () => 20_000;
   assertStringIncludes(await run("deploy fleet.json"), "schedule night stored, version 2");
-  assertEquals([world.repairs.map(({ check }) => check), mostAtOnce(world.repairs)], [
-    ["db", "app"],
-    1,
-  ]);
+  assertEquals(
+    [world.repairs.map(({ check }) => check), mostAtOnce(world.repairs)],
+    [["db", "app"], 1],
+  );
   files["fleet.json"] = fleetOf({ db: { nodes: "n0" } });
   assertMatch(
     await run("deploy fleet.json -prune"),

@@ -169,15 +169,15 @@ Deno.test("a role keeps the settings of its schedule, and a terminal is asked", 
   assertStringIncludes(await run("deploy web.json", 2), "the new schedule web needs a target");
   assertStringIncludes(await run("deploy wbe.json -prune", 2), '"wbe.json": no such file');
   await run("deploy web.json -nodes n1 -max-repairs 7 -var text=a");
-  assertEquals([await show("web"), lab.texts("/srv/motd")], [[["n1"], 300_000, 7, 2], [
-    undefined,
-    "a",
-  ]]);
+  assertEquals(
+    [await show("web"), lab.texts("/srv/motd")],
+    [[["n1"], 300_000, 7, 2], [undefined, "a"]],
+  );
   await run("deploy web.json -every 1h -force");
-  assertEquals([await show("web"), lab.texts("/srv/motd")], [[["n1"], 3_600_000, 7, 1], [
-    undefined,
-    "none",
-  ]]);
+  assertEquals(
+    [await show("web"), lab.texts("/srv/motd")],
+    [[["n1"], 3_600_000, 7, 1], [undefined, "none"]],
+  );
   await run("plan web.json -strict");
 
   const typing = (answer) => ({

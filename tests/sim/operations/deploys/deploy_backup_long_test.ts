@@ -85,10 +85,10 @@ Deno.test("a rollback restores the mode of a file, and leaves what was written t
     if (entry.mode === 0o666) entry.bytes = bytes("more");
   };
   await run("deploy app.json -nodes n0", 1);
-  assertEquals([machine.folders.status("/srv/app/own").mode, lab.texts("/srv/app/own")], [
-    0o600,
-    ["more"],
-  ]);
+  assertEquals(
+    [machine.folders.status("/srv/app/own").mode, lab.texts("/srv/app/own")],
+    [0o600, ["more"]],
+  );
 });
 
 Deno.test("a service that dies late gets its own file back, also after an interruption", async () => {
