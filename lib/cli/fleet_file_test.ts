@@ -19,15 +19,16 @@ Deno.test("the keys of a schedule are its flags, with lists and maps", async () 
       max-failures: 2
       batch-size: 1,50%`);
   const { files, everyMs, variables, inlineVariables, target, haltAfter, rollout } = web!.settings;
-  assertEquals([web!.name, files, everyMs, haltAfter], [
-    "010",
-    ["ops/a.yaml", "/b.yaml"],
-    30_000,
-    2,
-  ]);
-  assertEquals([variables, inlineVariables], [{ hosts: "a,b", version: "3.10" }, [
-    '{"tls": false}',
-  ]]);
+  assertEquals(
+    [web!.name, files, everyMs, haltAfter],
+    ["010", ["ops/a.yaml", "/b.yaml"], 30_000, 2],
+  );
+  assertEquals(
+    [variables, inlineVariables],
+    [{ hosts: "a,b", version: "3.10" }, [
+      '{"tls": false}',
+    ]],
+  );
   assertEquals(target, { where: "role=web, not (zone=a, rack=1)" });
   assertEquals(rollout?.firstSizes, [{ type: "count", count: 1 }]);
   assertEquals(await parse("schedules: {}"), []);

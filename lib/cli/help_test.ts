@@ -67,10 +67,10 @@ const FLAGS = {
 Deno.test("help has two columns, and its lines have 80 at most", () => {
   const words = "word ".repeat(12);
   const helpOf = (meaning: string) =>
-    programHelp({ ...FLAGS, quick: { ...FLAGS.quick, meaning } }, {
-      summary: "It does.",
-      usage: "it [flags]",
-    }).split("\n");
+    programHelp(
+      { ...FLAGS, quick: { ...FLAGS.quick, meaning } },
+      { summary: "It does.", usage: "it [flags]" },
+    ).split("\n");
   const lines = helpOf(`${words}12345 ends here.`);
   assertEquals(lines, [
     "It does.",

@@ -59,10 +59,6 @@ export interface ScheduleChange {
   readonly runsOn?: readonly string[];
   /** For a rollback: the version whose definition it restores, if that is known. */
   readonly restores?: number | undefined;
-  /** Whether `printDifference` has already printed `differences`. */
-  readonly isDifferenceShown?: true;
-  /** The failures of a roll-out, which has printed them. */
-  readonly failures?: readonly StageFailureRecord[];
   readonly dryRun?: true;
   /** Absent in a dry run. */
   readonly receipts?: readonly MemberReceipt[];
@@ -222,11 +218,6 @@ export function printChange(context: CommandContext, change: ScheduleChange): nu
   return changeStatus(change);
 }
 
-/** Prints the differences of a change before it is made, if the format is text. */
-export function printDifference(context: CommandContext, change: ScheduleChange): void {
-  if (context.settings.output === "text") context.print(shownDifference(change, context));
-}
-
 /** Prints a line about the progress of a change, if the format is text. */
 export function printLine(context: CommandContext, line: string): void {
   if (context.settings.output === "text") context.print(proseText(`${printable(line)}\n`, context));
@@ -276,8 +267,7 @@ function failuresText(all: readonly StageFailureRecord[], options: TextOptions):
 
 /** The record of a change. */
 export function changeRecord(change: ScheduleChange): ScheduleChangeRecord {
-  const { receipts, dryRun, isDifferenceShown: _, runsOn: _names, restores: _version, ...fields } =
-    change;
+  const { receipts, dryRun, runsOn: _names, restores: _version, ...fields } = change;
   return {
     ...fields,
     dry_run: dryRun,
@@ -286,11 +276,11 @@ export function changeRecord(change: ScheduleChange): ScheduleChangeRecord {
 }
 
 /**
- * The exit code: 1 if a stage or a result failed, or a member refused the change. Otherwise 3 if a member
+ * The exit code: 1 if a result failed, or a member refused the change. Otherwise 3 if a member
  * has not received the change or has no result.
  */
-export function changeStatus({ failures, receipts = [], results }: ScheduleChange): number {
-  if (failures || results?.failures.length) return EXIT_CODE.failed;
+export function changeStatus({ receipts = [], results }: ScheduleChange): number {
+  if (results?.failures.length) return EXIT_CODE.failed;
   return receiptsStatus(receipts) ||
     (results?.unanswered.length ? EXIT_CODE.unanswered : EXIT_CODE.ok);
 }
@@ -306,7 +296,7 @@ export function receiptsStatus(receipts: readonly ShownReceipt[]): number {
 
 /** A new schedule is shown in full only in a dry run. */
 function shownDifference(change: ScheduleChange, options: TextOptions): string {
-  const isLeftOut = change.isDifferenceShown || (change.change === "added" && !change.dryRun);
+  const isLeftOut = change.change === "added" && !change.dryRun;
   return isLeftOut ? "" : differenceText(change.differences ?? [], options);
 }
 
@@ -332,11 +322,11 @@ export function differenceText(all: readonly DefinitionChange[], options: TextOp
 }
 
 function summaryText(
-  { schedule, version, change, dryRun, runsOn, restores, failures, receipts = [] }: ScheduleChange,
+  { schedule, version, change, dryRun, runsOn, restores, receipts = [] }: ScheduleChange,
   options: TextOptions,
 ): string {
   const done = change.replace("_", " ");
-  const members = options.terminal && runsOn && !failures &&
+  const members = options.terminal && runsOn &&
     (runsOn.length === 0 ? "no member yet" : membersOnScreen(runsOn));
   if (dryRun) {
     const effect = change === "unchanged" ? "is unchanged" : `would be ${done}`;

@@ -286,10 +286,10 @@ function explainSelection(name: string, flags: readonly string[], next = "-"): s
 /** In other tools, `-n` is a count, a dry run or a name. */
 function explainN(flags: readonly string[], next = "-"): string | undefined {
   const meanings = /^\d+$/.test(next)
-    ? [["since", "-since for a period, such as -since 1h"], [
-      "limit",
-      `-limit ${next} for a sample`,
-    ]]
+    ? [
+      ["since", "-since for a period, such as -since 1h"],
+      ["limit", `-limit ${next} for a sample`],
+    ]
     : [
       ["dry-run", "-dry-run for a preview"],
       ...next.startsWith("-") ? [] : [["nodes", "-nodes for members"]],

@@ -134,10 +134,10 @@ Deno.test("hidden files are no clusters", () => {
 
 Deno.test("a cluster may list several servers, but not for a command on the daemon's own member", async () => {
   const { servers } = await resolve("-cluster=two maintenance start -nodes a");
-  assertEquals(servers!.map(({ hostname, tls }) => [hostname, tls]), [["a", undefined], [
-    "b",
-    true,
-  ]]);
+  assertEquals(servers!.map(({ hostname, tls }) => [hostname, tls]), [
+    ["a", undefined],
+    ["b", true],
+  ]);
   assertEquals((await resolve("-cluster=two -server=c tags unset a")).servers, undefined);
   for (const line of ["maintenance start", "tags unset a"]) {
     await assertRejects(() => resolve(`-cluster=two ${line}`), UsageError, "give -nodes");

@@ -4,6 +4,7 @@
  */
 import { invalidChecks } from "../commands/check_file.ts";
 import type { ContextOf } from "../commands/context.ts";
+import { isStaged } from "../commands/schedules/apply.ts";
 import { readFleet, readSource } from "../commands/schedules/fleet_reader.ts";
 import type { ChangePlanner } from "../commands/planned_change.ts";
 import { deriveContext } from "../commands/derived_context.ts";
@@ -15,7 +16,7 @@ export async function applyToClusters(
   context: ContextOf<"apply">,
   planner: ChangePlanner,
 ): Promise<number> {
-  const { argument = "", dryRun } = context.settings;
+  const { argument = "" } = context.settings;
   const shown = new Set<string>();
   const printError = (text: string) => {
     if (!shown.has(text)) context.printError(text);
@@ -24,12 +25,11 @@ export async function applyToClusters(
   const once = deriveContext(context, { printError });
   const wanted = await readFleet(once, argument, await readSource(context, argument));
   if (wanted === undefined) return invalidChecks(context);
-  const isStaged = !dryRun && wanted.some((each) => each.context.settings.rollout);
   const parts = await changeWithOutputs(once, {
     sites: listSites(context),
     planner,
     // Only a failure stops the later clusters. A member that is down just gets the change when it returns.
-    stopsAt: isStaged ? ({ verdict }) => verdict === "fail" : undefined,
+    stopsAt: isStaged(context, wanted) ? ({ verdict }) => verdict === "fail" : undefined,
   }, indentBelow);
   return printWithVerdict(context, parts);
 }

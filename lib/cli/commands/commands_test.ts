@@ -159,10 +159,11 @@ Deno.test("the progress line is drawn on a terminal only, and erased before the 
 });
 
 Deno.test("-no-wait prints the id and returns", async () => {
-  const cases = [["text", `${ID}\n`], ["json", `{\n  "batch": "${ID}"\n}\n`], [
-    "jsonl",
-    `{"batch":"${ID}"}\n`,
-  ]];
+  const cases = [
+    ["text", `${ID}\n`],
+    ["json", `{\n  "batch": "${ID}"\n}\n`],
+    ["jsonl", `{"batch":"${ID}"}\n`],
+  ];
   for (const [format, expected] of cases) {
     const bench = new CommandBench({ script: [[ACCEPTED]], file: FILE });
     assertEquals(await bench.run("check", "-file=f", "-no-wait", `-output=${format}`), 0);
@@ -418,10 +419,13 @@ Deno.test("validate takes several files, each by itself", async () => {
   const bad = new CommandBench({ file: '{"a": {"type": "file_exists"}}' });
   assertEquals(await bad.run("validate", "a.json", "b.json", "-output=json"), 2);
   const { valid, files } = JSON.parse(bad.stdout);
-  assertEquals([valid, files.map(({ problems }) => problems[0].file)], [false, [
-    "a.json",
-    "b.json",
-  ]]);
+  assertEquals(
+    [valid, files.map(({ problems }) => problems[0].file)],
+    [false, [
+      "a.json",
+      "b.json",
+    ]],
+  );
 });
 
 Deno.test("render warns that variables do not change a stored schedule", async () => {

@@ -98,14 +98,17 @@ export async function makePlan(
   reviewNewLimits(context, lines, { survey, members: all });
   const known = all.filter(({ runsGossipcheck }) => runsGossipcheck);
   requireReady(known, { survey, signedBy });
-  const draft = draftList({ cluster, signedBy, signers: lines, isStolen, granted, limit }, {
-    groups,
-    members: known.filter((it) => it.requiresSignatures !== false).map(({ name }) => name),
-    enforcesLimits: known.every((member) => supports(member, "keyLimits")),
-    lists: entries.flatMap((entry) => verifyKeyList(entry) ?? [])
-      .filter((each) => each.cluster === cluster),
-    wallMs: context.clock.wallMs(),
-  });
+  const draft = draftList(
+    { cluster, signedBy, signers: lines, isStolen, granted, limit },
+    {
+      groups,
+      members: known.filter((it) => it.requiresSignatures !== false).map(({ name }) => name),
+      enforcesLimits: known.every((member) => supports(member, "keyLimits")),
+      lists: entries.flatMap((entry) => verifyKeyList(entry) ?? [])
+        .filter((each) => each.cluster === cluster),
+      wallMs: context.clock.wallMs(),
+    },
+  );
   if (limit !== undefined && !draft.file.some((signer) => signer.limit === limit)) {
     throw new UsageError(
       "flag -target limits the keys that the list adds, and it adds none: leave the flag out; to " +

@@ -101,8 +101,9 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
     ...context,
     live: context.live && !context.settings.quiet,
     write: context.printError,
-    lines:
-      () => [`sending to the daemon: ${amountText(bytes, neededBytes, clock.nowMs() - startMs)}`],
+    lines: () => [
+      `sending to the daemon: ${amountText(bytes, neededBytes, clock.nowMs() - startMs)}`,
+    ],
   });
   const queue = groupChunks(lacking);
   const work = async () => {

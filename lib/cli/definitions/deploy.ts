@@ -7,9 +7,8 @@ import { UsageError } from "../../base/errors.ts";
 import { anyText } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";
-import { SCHEDULE_FLAGS } from "./schedules.ts";
+import { JUDGING, SCHEDULE_FLAGS } from "./schedules.ts";
 import { ASKING, FORCING, shared, SHARED_FLAGS } from "./shared_flags.ts";
-import type { ValueKind } from "../../base/flags/flag_table.ts";
 
 /** The interval of a role that becomes a new schedule. */
 export const ROLE_EVERY_MS = 300_000;
@@ -38,20 +37,14 @@ export const ROLE_FLAGS = {
   },
 } as const;
 
-const IGNORED: ValueKind<readonly string[]> = {
-  placeholder: "SCHEDULE[/CHECK]",
-  parse: (text) => [text],
-  join: (lists) => lists.flat(),
-};
-
 const SELECTING = {
   only: {
     field: "onlySchedules",
     brief: "only these schedules of the file",
     value: {
-      ...IGNORED,
       placeholder: "SCHEDULE,…",
       parse: (text: string): readonly string[] => text.split(","),
+      join: (lists: readonly (readonly string[])[]): readonly string[] => lists.flat(),
     },
     unset: "all schedules of the file",
     meaning: "Take only these schedules of the fleet file, and the secrets that they use.",
@@ -116,24 +109,7 @@ const ROLLING = {
       "maintenance.\n" +
       "- A rollback restores the check of a file that another schedule now manages.",
   },
-  ignore: {
-    field: "ignored",
-    brief: "do not count a failure that is intended",
-    value: IGNORED,
-    unset: "none",
-    meaning: "Do not count the failures of this schedule or check, because your change is " +
-      "meant to cause them.",
-  },
-  "judge-all": {
-    field: "judgesAll",
-    brief: "count failures of other schedules too",
-    on: true,
-    off: false,
-    isOnByDefault: true,
-    meaning: "Also roll back if a check of a schedule that is not in FILE begins to fail, and " +
-      "fails for 24 seconds. With `-judge-all=false`, gcheck asks on a terminal, and warns " +
-      "otherwise. `rollback` counts such a failure only if you give the flag.",
-  },
+  ...JUDGING,
   "batch-size": {
     ...SHARED_FLAGS["batch-size"],
     brief: "members in each stage",
@@ -212,8 +188,8 @@ export const DEPLOY_COMMANDS = {
     summary: "show the plan, roll it out to a canary and then in stages, and roll back on failure",
     details: `${ABOUT_FILE}\n\n` +
       "The schedules of a fleet file are deployed one after another. A member that is down or " +
-      "silenced is skipped, and gets the change later. A schedule with -job or -cron has no " +
-      "canary: it is stored in the cluster, and runs when it is due, which may be at once. " +
+      "silenced is skipped, and gets the change later. A schedule with -job or -cron has " +
+      "stages only with -batch-size. Otherwise it is stored, and runs when it is due, which may be at once. " +
       "If the command is interrupted, run it again to continue.",
     exitCodes: {
       0: "Everything is deployed, so a new plan would show no changes.",

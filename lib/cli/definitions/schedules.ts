@@ -6,6 +6,7 @@ import { formatDuration } from "../../base/duration.ts";
 import { UsageError } from "../../base/errors.ts";
 import { EVERY_MAX_MS, EVERY_MIN_MS, SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
 import { durationBetween, integerBetween, wordList } from "../../base/flags/value_kinds.ts";
+import type { ValueKind } from "../../base/flags/flag_table.ts";
 import { SCHEDULE_DEFAULTS } from "../../model/schedule_defaults.ts";
 import { AMOUNT_FLAG } from "../flag_values.ts";
 import { checkNeededFlag, defineCommand, requireTextForDiff } from "./command.ts";
@@ -22,8 +23,8 @@ const NAMES = wordList({ placeholder: "NAME,…" });
 const STAGES = {
   "batch-size": {
     ...SHARED_FLAGS["batch-size"],
-    meaning: "Roll out a new version of the schedule in stages of N members, or of N percent of " +
-      "the members. If the new version fails on one member, it is rolled back on all members. " +
+    meaning: "Deploy in stages of N members, or of N percent of the members. The command is then " +
+      "`deploy -yes`, with the output and the exit codes of `deploy`. " +
       "You can give a list of sizes, of which the last one repeats: `1,10%,50%` changes one " +
       "member, then 10%, and then 50% at a time.",
     tradeOff: undefined,
@@ -34,6 +35,34 @@ const STAGES = {
     brief: "how long to watch every stage",
     meaning: "With -batch-size: how long to watch each stage for failures.",
     unset: "as for `deploy`",
+  },
+} as const;
+
+const IGNORED: ValueKind<readonly string[]> = {
+  placeholder: "SCHEDULE[/CHECK]",
+  parse: (text) => [text],
+  join: (lists) => lists.flat(),
+};
+
+/** The flags that decide which failures roll a deployment back. */
+export const JUDGING = {
+  ignore: {
+    field: "ignored",
+    brief: "do not count a failure that is intended",
+    value: IGNORED,
+    unset: "none",
+    meaning: "Do not count the failures of this schedule or check, because your change is " +
+      "meant to cause them.",
+  },
+  "judge-all": {
+    field: "judgesAll",
+    brief: "count failures of other schedules too",
+    on: true,
+    off: false,
+    isOnByDefault: true,
+    meaning: "Also roll back if a check of a schedule that is not in FILE begins to fail, and " +
+      "fails for 24 seconds. With `-judge-all=false`, gcheck asks on a terminal, and warns " +
+      "otherwise. `rollback` counts such a failure only if you give the flag.",
   },
 } as const;
 
@@ -207,8 +236,7 @@ export const SCHEDULE_COMMANDS = {
       "that join later run it too. The subcommands are:\n" +
       "- `add NAME` creates a schedule from the checks in -file. Give either -every or -cron. If " +
       "the schedule already exists, `add` replaces it and shows the diff. It keeps an omitted " +
-      "target, drain and repair limits. With -batch-size, the new version runs on a few members first, and is " +
-      "rolled back if it fails there.\n" +
+      "target, drain and repair limits. With -batch-size, it is `deploy -yes`.\n" +
       "- `list` lists all schedules, and `show NAME` shows one schedule in full.\n" +
       "- `run NAME` runs the schedule now.\n" +
       "- `pause NAME` stops the schedule from running.\n" +
@@ -256,6 +284,7 @@ export const SCHEDULE_COMMANDS = {
         flags: {
           ...READING,
           ...SCHEDULE_FLAGS,
+          ...JUDGING,
           ...RESET,
           ...FORCING,
           ...DRY_RUN,
@@ -269,7 +298,10 @@ export const SCHEDULE_COMMANDS = {
       resume: CHANGES_SCHEDULE,
       run: { ...OF_SCHEDULE, flags: { ...RUNNING, ...CHANGING } },
       remove: CHANGES_SCHEDULE,
-      rollback: { ...OF_SCHEDULE, flags: { ...STAGES, ...FORCING, ...DRY_RUN, ...REPLACING } },
+      rollback: {
+        ...OF_SCHEDULE,
+        flags: { ...STAGES, ...JUDGING, ...FORCING, ...DRY_RUN, ...REPLACING },
+      },
       export: { needs: "a DIRECTORY for fleet.yaml and the check files" },
     },
     permissions: { files: true },
@@ -277,7 +309,9 @@ export const SCHEDULE_COMMANDS = {
     watchesStages: true,
     flags: { ...shared("v"), ...ASKING },
     validate({ args: [step], given, settings }) {
-      checkNeededFlag(given, "stage-delay", "batch-size");
+      for (const flag of ["stage-delay", "ignore", "judge-all"] as const) {
+        checkNeededFlag(given, flag, "batch-size");
+      }
       if (step === "add") checkScheduleFlags(given, settings);
       checkWait(given);
       if (given.has("retry") && given.has("no-repairs")) {
@@ -297,9 +331,8 @@ export const SCHEDULE_COMMANDS = {
       "The command shows how each schedule in the file differs from the schedule in the cluster, " +
       "and sends only the schedules that have changed. If any part of the file is invalid, " +
       "nothing is sent.\n\n" +
-      "With -batch-size, each changed schedule is deployed in stages, as by `deploy`. If one " +
-      "fails, it is rolled back, and the remaining schedules are not changed. If the " +
-      "command is interrupted, run it again to continue.",
+      "With -batch-size, as a flag or as a key of any schedule, the command is `deploy -yes`, " +
+      "with its output and exit codes. If the command is interrupted, run it again to continue.",
     exitCodes: {
       ...CHANGE_EXIT_CODES,
       1: "A member refused the change or already has a newer change, or a stage " +
@@ -325,6 +358,7 @@ export const SCHEDULE_COMMANDS = {
           "`gcheck secret set` stay.",
       },
       ...STAGES,
+      ...JUDGING,
       ...DRY_RUN,
       ...WAITING,
       diff: {

@@ -4,7 +4,6 @@
  */
 import { OLDEST_PEER } from "../../base/features.ts";
 import { andMore, listSome } from "../../base/lists.ts";
-import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import type {
   DeployedScheduleRecord,
   DeployRecord,
@@ -36,7 +35,6 @@ const WAITING_ROWS_MAX = 3;
 /** The line for a schedule that has not failed; undefined if it is unchanged. */
 export function describeResult(
   record: DeployedScheduleRecord,
-  { draft }: SchedulePreview,
 ): string | undefined {
   const { schedule, result, version, reached, state, too_old: tooOld } = record;
   if (result === "unchanged") return undefined;
@@ -53,7 +51,7 @@ export function describeResult(
   }
   if (version === undefined) return undefined;
   const running = reached.filter((node) => !record.left_target?.includes(node));
-  return runsAtOnce(draft) && running.length > 0
+  return running.length > 0
     ? `schedule ${schedule} deployed to ${plural(running.length, "member")}, version ${version}`
     : `schedule ${schedule} stored, version ${version}`;
 }

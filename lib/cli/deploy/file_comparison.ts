@@ -38,8 +38,6 @@ export interface FileComparison
   /** In the order in which they are sent. */
   readonly edits: readonly ScheduleEdit[];
   readonly file: FleetFile;
-  /** Set for `-batch-size` of `apply` and `schedule`, which gives way to no deployment, and makes no final plan. */
-  readonly isWithoutPlan?: true;
   readonly caller: Caller;
   readonly facts: PreviewFacts;
   /** By schedule whose entry a rollback has written: who has deployed the restored version, if that is known. */
@@ -58,10 +56,10 @@ export async function compareFile(context: CommandContext): Promise<FileComparis
     await compareInput(context, { ...read, file: selectPart(read.file, context.settings) });
 }
 
-/** Compares the same file with the cluster as it is now. Raises `UsageError`. */
+/** Compares a file that was read before with the cluster as it is now. Raises `UsageError`. */
 export async function compareAgain(
   context: CommandContext,
-  { file }: FileComparison,
+  { file }: Pick<FileComparison, "file">,
 ): Promise<FileComparison> {
   const names = file.wanted.map(({ draft }) => draft.name);
   return await compareInput(context, { file, ...await readState(context, names) });
@@ -92,6 +90,8 @@ export async function compareInput(
       plan,
       recordOrigin,
       draft: drafts.get(name),
+      hasStages: runsAtOnce(drafts.get(name)) ||
+        (hasNewDefinition(plan) && plan.context.settings.rollout !== undefined),
       placeholders: listPlaceholders(plan, steps.slice(index + 1).map((later) => later.plan)),
       adopted: listAdoptedFiles(plan, steps.slice(0, index).map((earlier) => earlier.plan)),
     })),
@@ -126,8 +126,8 @@ export async function previewFile(
   context: ContextWith<"dryRun">,
   { edits, facts }: FileComparison,
 ): Promise<SchedulePreview[]> {
-  const checks = edits.flatMap(({ draft }) =>
-    draft && (runsAtOnce(draft) || !context.settings.dryRun) ? draft.checks : []
+  const checks = edits.flatMap(({ draft, hasStages }) =>
+    draft && (hasStages || !context.settings.dryRun) ? draft.checks : []
   );
   await uploadArtifacts(context, facts.access === "admin" ? checks : []);
   const previews = await previewSchedules(context, edits, facts);
@@ -162,8 +162,8 @@ export async function previewAgain(
 
 /** Raises `UsageError` if a schedule is too large for its stages, which store two versions in one entry. */
 export function requireStages({ edits }: FileComparison): void {
-  for (const { plan, draft } of edits) {
-    if (!hasNewDefinition(plan) || !runsAtOnce(draft)) continue;
+  for (const { plan, hasStages } of edits) {
+    if (!hasNewDefinition(plan) || !hasStages) continue;
     const stage = { definition: plan.next.present!, nodes: plan.change.runsOn ?? [] };
     requireRoom(plan.name, withStage(plan, stage));
   }

@@ -2,6 +2,7 @@
  * Judges a deployment by a plan that was made after it. That plan must be empty.
  * @module
  */
+import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { EXIT_CODE } from "../../base/errors.ts";
 import { isIgnored } from "../../operations/deployments/record.ts";
 import type {
@@ -30,7 +31,6 @@ export async function makeFinalPlan(
   steps: readonly { readonly preview: SchedulePreview }[],
 ): Promise<SchedulePreview[]> {
   const before = steps.map(({ preview }) => preview);
-  if (compared.isWithoutPlan) return before.map((it) => ({ ...it, steps: [], results: new Map() }));
   const isOpen = ({ plan, steps, unreached, silenced, state }: SchedulePreview) =>
     plan.change.change !== "unchanged" || compared.secrets?.isUnchanged === false ||
     state !== undefined || [steps, unreached, silenced].some(({ length }) => length > 0);
@@ -40,7 +40,9 @@ export async function makeFinalPlan(
   const mayDiffer = (preview: SchedulePreview) =>
     isOpen(preview) || (preview.targeted.some((node) => touched.has(node)) &&
       preview.draft?.checks.some(({ action }) => action !== undefined));
-  const edits = compared.edits.filter((_, index) => mayDiffer(before[index]!));
+  // A job or a cron schedule may rightly have a repair due.
+  const edits = compared.edits.filter((_, index) => mayDiffer(before[index]!))
+    .map((edit) => ({ ...edit, hasStages: runsAtOnce(edit.draft) }));
   const fresh = await previewAgain(context, { ...compared, edits }, { hasSecrets: true });
   return before.map((old) => fresh.find(({ plan }) => plan.name === old.plan.name) ?? old);
 }

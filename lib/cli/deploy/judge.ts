@@ -253,12 +253,15 @@ export class DeploymentJudge {
     const local = stage.definition?.checks.filter(({ type }) => !checkType(type)?.seesOtherHosts);
     const pending = [...stage.nodes, ...stage.pending ?? []];
     using _lookout = this.startLookout(stage.nodes);
-    return (await this.#decide({ ...stage, pending }, {
-      parts: new Map([...assignPart(earlier, "changed"), ...assignPart(stage.nodes, "stage")]),
-      query: { schedule: this.#session.deployment.steps[stage.step]!.schedule },
-      earlierRound: this.#last?.round,
-      awaited: { ...awaited, localChecks: new Set(local?.map(({ name }) => name)) },
-    }))!;
+    return (await this.#decide(
+      { ...stage, pending },
+      {
+        parts: new Map([...assignPart(earlier, "changed"), ...assignPart(stage.nodes, "stage")]),
+        query: { schedule: this.#session.deployment.steps[stage.step]!.schedule },
+        earlierRound: this.#last?.round,
+        awaited: { ...awaited, localChecks: new Set(local?.map(({ name }) => name)) },
+      },
+    ))!;
   }
 
   /** Names the failures that other members see while these ones are `changing`, until it is disposed. */

@@ -18,7 +18,11 @@ import type { NamedVersion } from "../../model/secret_versions.ts";
 import { newBatchId } from "../../model/id.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { isUp } from "../../model/views/read_model.ts";
-import type { ContextWith } from "../commands/context.ts";
+import { isAtMostWarning } from "../../model/check.ts";
+import { findingsOf } from "../../model/views/outcomes.ts";
+import { isStagedVersion } from "../../model/views/schedule_model.ts";
+import type { CommandContext, ContextWith } from "../commands/context.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
 import { authorOf } from "../commands/entries.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { selectMembers } from "../commands/secrets/secret_plan.ts";
@@ -61,14 +65,40 @@ export function checkIgnored(
   );
 }
 
+/**
+ * The unchanged checks that fail now, of the jobs and cron schedules that get stages, as `SCHEDULE/CHECK`. Members
+ * take no baseline of such a schedule, so they would blame the deployment.
+ */
+export async function listOldFailures(
+  context: CommandContext,
+  { edits }: FileComparison,
+): Promise<string[]> {
+  const plans = edits.filter(({ hasStages }) => hasStages).map(({ plan }) => plan)
+    .filter(({ versions: { present } }) => present && !runsAtOnce(present));
+  if (plans.length === 0) return [];
+  const { members, schedules } = await apiOf(context).status();
+  return plans.flatMap(({ name, change }) => {
+    const info = schedules.find((each) => each.name === name);
+    const failing = members.flatMap(({ runs }) => runs)
+      .filter(({ schedule, version }) => schedule === name && !isStagedVersion(version))
+      .flatMap((run) => findingsOf(run, info).findings)
+      .filter(({ outcome }) => !isAtMostWarning(outcome));
+    const changed = new Set(change.differences?.map(({ check }) => check));
+    const unchanged = new Set(failing.map(({ check }) => check)).difference(changed);
+    return Array.from(unchanged, (check) => `${name}/${check}`);
+  });
+}
+
 /** The record for `plans`, which will change the members `changing`. `known` are all deployments. */
 export function makeDeployment(
   context: ContextWith<"ignored" | "judgesAll">,
   compared: FileComparison,
-  { plans, changing, known }: {
+  { plans, changing, known, oldFailures }: {
     readonly plans: readonly Plan[];
     readonly changing: ReadonlySet<string>;
     readonly known: readonly DeploymentView[];
+    /** As `listOldFailures` returns them. */
+    readonly oldFailures: readonly string[];
   },
 ): Deployment {
   const { random, settings: { argument = "", ignored = [], judgesAll } } = context;
@@ -86,7 +116,7 @@ export function makeDeployment(
     steps: plans.map((plan) => makeStep(plan, compared)),
     secrets: compared.secrets?.toStage ?? [],
     observers: [],
-    ignored,
+    ignored: [...ignored, ...oldFailures],
     siblings: listSiblings(compared),
     judgesAll: judgesAll ?? compared.file.rollback === undefined,
     hasPlainCause: true,

@@ -4,7 +4,6 @@
  */
 import { isTooOld } from "../../base/features.ts";
 import { printable } from "../../base/printable.ts";
-import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { describeNames, sortNames } from "../../model/views/name_list.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import type {
@@ -103,8 +102,11 @@ function scheduleRecord(
 }
 
 /** The members that the stages of a new version would leave out because of their release. */
-function listTooOld({ plan, draft }: SchedulePreview, members: readonly MemberInfo[]): string[] {
-  if (!hasNewDefinition(plan) || !runsAtOnce(draft)) return [];
+function listTooOld(
+  { plan, hasStages }: SchedulePreview,
+  members: readonly MemberInfo[],
+): string[] {
+  if (!hasNewDefinition(plan) || !hasStages) return [];
   const targeted = new Set(plan.change.runsOn);
   const tooOld = members.filter(isTooOld).map(({ name }) => name);
   return sortNames(tooOld.filter((name) => targeted.has(name)));
@@ -284,11 +286,15 @@ function scheduleText(
     ...silenced.length > 0 ? [`silenced: ${names(silenced)}`] : [],
     ...state ? [describeState(schedule, state)] : [],
     ...record.watch ? [describeWatch(record.watch)] : [],
-    ...preview.isHalted && !state && change === "replaced" && runsAtOnce(draft)
+    ...preview.isHalted && !state && change === "replaced" && preview.hasStages
       ? ["its repairs are halted, and resume if this version passes"]
       : [],
     ...change !== "unchanged" && draft?.timing.type === "cron"
-      ? ["it is only stored now, and runs at its scheduled time"]
+      ? [
+        preview.hasStages
+          ? "its stages run only the checks; it repairs at its scheduled time"
+          : "it is only stored now, and runs at its scheduled time",
+      ]
       : [],
   ];
   if (change === "unchanged" && steps.length + notes.length === 0) return "";

@@ -8,7 +8,6 @@
 import { type Check, isSettled, markAsPreview } from "../../model/check.ts";
 import { findCode } from "../../model/outcome_code.ts";
 import type { Target } from "../../model/target.ts";
-import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import { compareNames, sortNames } from "../../model/views/name_list.ts";
 import { isUp, type MemberInfo } from "../../model/views/read_model.ts";
@@ -43,6 +42,8 @@ export interface ScheduleEdit extends Pick<FleetStep, "recordOrigin"> {
   readonly plan: Plan;
   /** Absent if the schedule is removed. */
   readonly draft: Draft | undefined;
+  /** Whether the members get it in stages, after a dry run. Otherwise it is only stored. */
+  readonly hasStages: boolean;
   /** Checks that the new version also has until the later schedules are deployed (`moved_files.ts`). */
   readonly placeholders: readonly Check[];
   /** The files that its dry run must not purge. */
@@ -160,10 +161,10 @@ export function withLateMembers(
 
 async function dryRunSchedule(
   context: CommandContext,
-  { plan, draft, placeholders, adopted }: ScheduleEdit,
+  { plan, draft, hasStages, placeholders, adopted }: ScheduleEdit,
   { members, silences, secrets, signer, access, schedules }: PreviewFacts,
 ): Promise<MemberDryRun[]> {
-  if (draft === undefined || !runsAtOnce(draft) || access === "view") return [];
+  if (draft === undefined || !hasStages || access === "view") return [];
   const { name: schedule, target } = draft;
   const restoration = plan.next.present === plan.versions.present ? undefined : draft.restoration;
   const isAdmin = access === "admin";
@@ -303,7 +304,7 @@ function summarize(
   { members, schedules, silences, access }: PreviewFacts,
   found: Pick<SchedulePreview, "steps" | "results" | "auditErrors">,
 ): SchedulePreview {
-  const { plan: { name: schedule, versions: { present } }, draft } = edit;
+  const { plan: { name: schedule, versions: { present } }, draft, hasStages } = edit;
   const targeted = listTargeted(members, draft?.target);
   const select = (matches: (member: MemberInfo) => boolean) =>
     access === "view" ? [] : sortNames(targeted.filter(matches).map(({ name }) => name));
@@ -312,18 +313,17 @@ function summarize(
       it.node
     ),
   );
-  const isAsked = runsAtOnce(draft);
   const info = draft && schedules.find(({ name }) => name === schedule);
   const passesHalt = hasNewDefinition(edit.plan);
   const state = info && findState(info, { needsRepairs: found.steps.some(isChange), passesHalt });
   return {
     ...edit,
     ...found,
-    ...draft?.job && draft.timing.type === "every" && edit.plan.change.change !== "unchanged" &&
+    ...!hasStages && draft?.timing.type === "every" && edit.plan.change.change !== "unchanged" &&
       { steps: listJobSteps(draft.checks, targeted.map(({ name }) => name), access === "admin") },
     targetedBefore: new Set(listTargeted(members, present?.target).map(({ name }) => name)),
     targeted: sortNames(targeted.map(({ name }) => name)),
-    unreached: select((member) => isAsked ? !found.results.has(member.name) : !isUp(member)),
+    unreached: select((member) => hasStages ? !found.results.has(member.name) : !isUp(member)),
     silenced: select(({ name: node }) =>
       found.results.has(node) && (blocked.has(node) || isSilenced(silences, { node, schedule }))
     ),

@@ -3,7 +3,6 @@
  * the step has done, so a member that joins, returns or gets a tag takes part like any other.
  * @module
  */
-import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import { sortNames } from "../../model/views/name_list.ts";
 import { isUp } from "../../model/views/read_model.ts";
@@ -47,7 +46,7 @@ export class StepMembers {
   /** The members that can get the change now. */
   get due(): string[] {
     const { preview } = this.#step;
-    if (!runsAtOnce(preview.draft) || preview.state !== undefined) return [];
+    if (!preview.hasStages || preview.state !== undefined) return [];
     const concerned = this.#listConcerned();
     const unable = this.#listUnable();
     return preview.targeted.filter((node) =>
@@ -98,7 +97,7 @@ export class StepMembers {
 
   /** To be called with each roll call. */
   update({ members, silences }: Attendance): void {
-    const { draft, plan: { name: schedule }, results } = this.#step.preview;
+    const { draft, hasStages, plan: { name: schedule }, results } = this.#step.preview;
     const targeted = listTargeted(members, draft?.target);
     const concerned = this.#listConcerned();
     this.#targeted = new Set(targeted.map(({ name }) => name));
@@ -107,11 +106,11 @@ export class StepMembers {
     this.#absent.clear();
     for (const member of targeted) {
       const node = member.name;
-      const isBlocked = runsAtOnce(draft) && isSilenced(silences, { node, schedule });
+      const isBlocked = hasStages && isSilenced(silences, { node, schedule });
       if (isUp(member) && !isBlocked) continue;
       this.#absent.set(node, isBlocked ? "silenced" : "down");
       // The absence of a member on which the step has nothing to do costs it nothing.
-      const mayHaveWork = concerned.has(node) || (runsAtOnce(draft) && !results.has(node));
+      const mayHaveWork = concerned.has(node) || (hasStages && !results.has(node));
       if (mayHaveWork && this.#isWaiting(node)) this.#outdated.add(node);
     }
   }

@@ -18,7 +18,6 @@ import { printable } from "../../base/printable.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { describeCause } from "../../operations/deployments/cause.ts";
 import { summarizeCommit, UNVERIFIED } from "../../operations/deployments/commit_end.ts";
-import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import type {
   DeployedScheduleRecord,
   DeployRecord,
@@ -33,7 +32,7 @@ import { awaitFinalRun } from "./ending.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
 import { findResult, hasFilesToPurge, makeFinalPlan, withFinalPlan } from "./final_plan.ts";
 import { DeploymentFailed, DeploymentJudge, DeploymentUnverified } from "./judge.ts";
-import { makeDeployment } from "./new_record.ts";
+import { listOldFailures, makeDeployment } from "./new_record.ts";
 import { findRunning } from "./other_deployments.ts";
 import { verifyRecord } from "./verified_record.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
@@ -130,12 +129,18 @@ export class DeployTransaction {
     if (!steps.some(hasWork) && secrets?.isUnchanged !== false) return await this.#resend();
     const changing = new Set(steps.flatMap(({ members }) => members.due));
     const plans = steps.map(({ plan }) => plan);
-    const [known, foreignSecrets] = await Promise.all([
+    const [known, foreignSecrets, oldFailures] = await Promise.all([
       readOpenDeployments(context, { all: true }),
       readForeignSecrets(context, this.#compared),
+      listOldFailures(context, this.#compared),
     ]);
     this.#foreignSecrets = foreignSecrets;
-    const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
+    const deployment = makeDeployment(context, this.#compared, {
+      plans,
+      changing,
+      known,
+      oldFailures,
+    });
     this.#history = known.map((view) => view.deployment);
     const { forces, keepsCanary } = context.settings;
     const victims = forces && !keepsCanary ? [] : listVictims(this.#history, deployment);
@@ -209,7 +214,7 @@ export class DeployTransaction {
     await session.write();
     const names = this.#steps.map(({ plan }) => plan.name);
     const views = await readOpenDeployments(this.#context);
-    if (this.#compared.isWithoutPlan || !findRunning(views, names, session.deployment.id)) return;
+    if (!findRunning(views, names, session.deployment.id)) return;
     await this.#recordRefusal(session, "another deploy came first", { hasGivenWay: true });
     throw new DeploymentCollision();
   }
@@ -290,7 +295,7 @@ export class DeployTransaction {
       const { plan, preview } = step;
       // Before its first stage, the step in progress is still to come for a repeated inspection of an earlier one.
       const isOpen = index === this.#turn || !this.#isDone(step);
-      const isTested = hasNewDefinition(plan) && runsAtOnce(preview.draft);
+      const isTested = hasNewDefinition(plan) && preview.hasStages;
       if (!isOpen || !isTested) return [];
       return {
         ...describeLaterStep(index, preview),
@@ -324,10 +329,10 @@ export class DeployTransaction {
     this.#begun.add(step);
     const hasPassed = await step.run(running);
     if (step.isPostponed) return true;
-    const { draft, targeted } = step.preview;
-    const needsTest = hasNewDefinition(step.plan) && runsAtOnce(draft) && targeted.length > 0;
+    const { hasStages, targeted } = step.preview;
+    const needsTest = hasNewDefinition(step.plan) && hasStages && targeted.length > 0;
     if (needsTest && !hasPassed && !context.settings.forces) {
-      printProgress(context, describeResult(step.record, step.preview)!);
+      printProgress(context, describeResult(step.record)!);
       return false;
     }
     if (step.entry.state === "unsent") await this.#sendUntested(running, index);
@@ -374,7 +379,7 @@ export class DeployTransaction {
       result: !next.present ? "removed" : isIdle ? "unchanged" : "deployed",
       failures: [],
     };
-    const line = describeResult(step.record, step.preview);
+    const line = describeResult(step.record);
     if (line !== undefined) printProgress(this.#context, line);
   }
 

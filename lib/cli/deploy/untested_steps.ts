@@ -6,7 +6,6 @@
 import { UsageError } from "../../base/errors.ts";
 import { findManagedPath, isPurging } from "../../checks/repairs/traits.ts";
 import { healthSchedules } from "../../model/guard.ts";
-import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { encodeVersions, type StagedVersion } from "../../operations/schedules/versions.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { withStage } from "../commands/schedules/schedule_rollout.ts";
@@ -38,7 +37,7 @@ export function findFirstSuccessor(previews: readonly SchedulePreview[]): number
 
 /** Whether a step works only after the members have got an earlier one. */
 function dependsOn(step: SchedulePreview, earlier: SchedulePreview): boolean {
-  if (!runsAtOnce(step.draft) || !hasNewDefinition(step.plan)) return false;
+  if (!step.hasStages || !hasNewDefinition(step.plan)) return false;
   const { guard, checks } = step.draft!;
   if (guard && healthSchedules(guard.schedule).includes(earlier.plan.name)) return true;
   const needsItsFiles = checks.some(isPurging) && step.adopted.length > 0;

@@ -5,7 +5,6 @@
 import { formatDuration } from "../../base/duration.ts";
 import { DEPLOY_STAGES, resolveRollout, stageCount } from "../../model/stage_sizes.ts";
 import type { PlannedWatchRecord } from "../../model/views/records/plan_records.ts";
-import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import type { ClientSettings, WatchSetting } from "../client_flags.ts";
 import { CANARY_WATCH_MS, LAST_WATCH_MS } from "../definitions/deploy.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
@@ -28,9 +27,10 @@ export function chooseWatchMs(
 
 /** The watch that the restarts and actions of a plan would bring; undefined if there is none. */
 export function planWatch(preview: SchedulePreview): PlannedWatchRecord | undefined {
-  const { plan, draft, steps } = preview;
+  const { plan, draft, hasStages, steps } = preview;
   const { settings, settings: { rollout = DEPLOY_STAGES, watchMs, canaryWatchMs } } = plan.context;
-  if (!runsAtOnce(draft) || (watchMs ?? canaryWatchMs) === 0) return undefined;
+  const repairs = hasStages && draft!.timing.type === "every";
+  if (!repairs || (watchMs ?? canaryWatchMs) === 0) return undefined;
   const causes = steps.filter((step) =>
     step.restarts.length > 0 || runsAction(step, draft!.checks)
   );

@@ -52,10 +52,10 @@ Deno.test("a connection that falls silent is replaced, and a slow one is not", a
   await time.pass(20_000);
   await lost;
   client.openChannel();
-  assertEquals(runs.map(({ isEnded, mayShare }) => [isEnded, mayShare]), [[true, true], [
-    false,
-    false,
-  ]]);
+  assertEquals(runs.map(({ isEnded, mayShare }) => [isEnded, mayShare]), [
+    [true, true],
+    [false, false],
+  ]);
 });
 
 Deno.test("a request that has not reached the daemon is repeated after a lost connection", async () => {

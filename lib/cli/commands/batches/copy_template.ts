@@ -30,9 +30,10 @@ export async function templateInput(
     throw makeRefusal(adviseForce(`${warning.file}: ${formatProblem(warning)}`));
   };
   try {
-    const loaded = await loadVariables({ variables, variableFiles, inlineVariables, warn }, {
-      read,
-    });
+    const loaded = await loadVariables(
+      { variables, variableFiles, inlineVariables, warn },
+      { read },
+    );
     const { template, variableNames, warnings } = readTemplate(shownPath(source), bytes, {
       variables: loaded,
     }, secondArgument);

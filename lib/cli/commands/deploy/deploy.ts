@@ -42,6 +42,9 @@ import {
 import { summarizeCommit } from "../../../operations/deployments/commit_end.ts";
 import { DeploymentCollision, DeployTransaction } from "../../deploy/transaction.ts";
 import { agreeOnPlan } from "../../deploy/approval.ts";
+import { deriveContext } from "../derived_context.ts";
+import { awaitDeployed } from "../schedules/first_results.ts";
+import type { FleetFile } from "../schedules/fleet_reader.ts";
 import { recordOrigins } from "../schedules/origins.ts";
 import { explainSlowRequests } from "../../deploy/slow_requests.ts";
 import { judgeRollback } from "../../../operations/deployments/outcome.ts";
@@ -64,6 +67,25 @@ export async function planDeploy(given: ContextOf<"deploy">): Promise<PlannedCha
   const compared = await compareFile(context);
   if (compared === undefined) return planNothing(invalidChecks(context));
   return planCompared(context, compared);
+}
+
+/** Plans `deploy -yes` of a file that `apply` or `schedule` has read. Raises `UsageError`. */
+export async function planInStages(
+  given: ContextWith<"awaitsResults">,
+  file: FleetFile,
+  source: string,
+): Promise<PlannedChange> {
+  const settings = { ...given.settings, argument: source, isConfirmed: true };
+  const context = explainSlowRequests(deriveContext(given, { settings }));
+  const { client, print, printError } = context;
+  const wanted = file.wanted.map((each) => (
+    { ...each, context: deriveContext(each.context, { client, print, printError }) }
+  ));
+  const compared = await compareAgain(context, { file: { ...file, wanted } });
+  const planned = planCompared(context, compared);
+  if (!settings.awaitsResults) return planned;
+  const plans = compared.edits.map(({ plan }) => plan);
+  return { ...planned, send: async () => await planned.send() || await awaitDeployed(plans) };
 }
 
 /** Plans to deploy what was compared. Raises `UsageError`. */

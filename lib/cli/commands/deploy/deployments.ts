@@ -23,10 +23,14 @@ import {
   nameNotedMembers,
 } from "../../../model/views/deployment_story.ts";
 
-const COLUMNS = [{ head: "ID", fixed: true }, { head: "TIME", fixed: true }, "BY", "SOURCE", {
-  head: "OUTCOME",
-  fixed: true,
-}, { head: "COMMENT; CAUSE", weight: 2 }];
+const COLUMNS = [
+  { head: "ID", fixed: true },
+  { head: "TIME", fixed: true },
+  "BY",
+  "SOURCE",
+  { head: "OUTCOME", fixed: true },
+  { head: "COMMENT; CAUSE", weight: 2 },
+];
 const STYLES: Readonly<Record<string, Style>> = {
   "pass": "green",
   "fail": "red",

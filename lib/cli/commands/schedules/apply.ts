@@ -1,5 +1,6 @@
 /**
- * The command `apply`: updates the schedules and secrets of the cluster to match a fleet file.
+ * The command `apply`: updates the schedules and secrets of the cluster to match a fleet file. With
+ * `-batch-size`, it is `deploy -yes`.
  * @module
  */
 import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
@@ -19,7 +20,6 @@ import { invalidChecks } from "../check_file.ts";
 import type { ContextOf } from "../context.ts";
 import { printNextRuns } from "./next_runs.ts";
 import { readCluster, writePlan } from "./schedule_plan.ts";
-import { carryOut, type SendingOptions } from "./staged_change.ts";
 import { deriveContext } from "../derived_context.ts";
 import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
@@ -29,7 +29,7 @@ import type { FleetSecrets } from "../secrets/fleet_secrets.ts";
 import { awaitCopies } from "./artifact_copies.ts";
 import { withFirstResults } from "./first_results.ts";
 import { compareFleet, type FleetStep } from "./fleet_comparison.ts";
-import { readFleetFile, readSource } from "./fleet_reader.ts";
+import { readFleetFile, readSource, type Wanted } from "./fleet_reader.ts";
 import { folderDifferences } from "./folder_differences.ts";
 import { describeOtherOrigins, findRecordedOrigin, recordOrigins } from "./origins.ts";
 import { hasFileContent } from "../../../operations/schedules/file_difference.ts";
@@ -41,6 +41,9 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
   const file = await readFleetFile(context, await readSource(context, argument));
   if (file === undefined) return planNothing(invalidChecks(context));
   const { wanted } = file;
+  if (isStaged(context, wanted)) {
+    return await (await import("../deploy/deploy.ts")).planInStages(context, file, argument);
+  }
   const names = wanted.map(({ draft }) => draft.name);
   const cluster = await readCluster(context, { names, all: true });
   const { steps, secrets, signer, unlisted, mistakes } = await compareFleet(context, file, cluster);
@@ -51,28 +54,18 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
     for (const each of mistakes) warn(context, `apply would refuse this: ${each}`);
   } else refuseMistakes(context, mistakes);
   await askOrWarn(context, describeOtherOrigins(file, steps.map(({ plan }) => plan), cluster));
-  const staged = steps.filter(({ isStaged }) => isStaged);
   return {
     needs: dryRun ? undefined : "admin",
     isUnchanged: steps.every(isUnchanged) && secrets?.isUnchanged !== false,
-    stageDelayMs: Math.max(
-      0,
-      ...staged.map(({ plan }) => plan.context.settings.rollout?.delayMs ?? 0),
-    ),
     async send() {
       // Upload even for an unchanged schedule, since the members may have lost its artifacts.
       if (!dryRun) await uploadArtifacts(context, wanted.flatMap(({ draft }) => draft.checks));
       await secrets?.set(steps.map(({ plan }) => plan));
-      const changes = await sendSteps(context, steps, {
-        signer,
-        source: argument,
-        origin: file.origin,
-      });
-      // A schedule that was rolled back may still use the secrets, so prune them only after a success.
-      if (!changes.some(({ failures }) => failures)) await secrets?.prune();
+      const changes = await sendSteps(context, steps, signer);
+      await secrets?.prune();
       // Without a name, `apply` only keeps the origins of deployed schedules current.
-      const plans = steps.map(({ plan }) => plan).filter(({ name }, at) =>
-        !dryRun && changes[at] && !changes[at].failures &&
+      const plans = steps.map(({ plan }) => plan).filter(({ name }) =>
+        !dryRun &&
         (file.origin?.fleet ?? findRecordedOrigin(cluster, name))
       );
       await recordOrigins(context, file, { plans, cluster, signer });
@@ -89,11 +82,16 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
   };
 }
 
+/** Whether the command deploys, because `-batch-size` is given as a flag or as a key of the file. */
+export function isStaged({ settings }: ContextOf<"apply">, wanted: readonly Wanted[]): boolean {
+  return !settings.dryRun && wanted.some(({ context }) => context.settings.rollout);
+}
+
 /** On a terminal, says that no result was awaited if a schedule went to all its members at once. */
 function suggestDeploy(context: ContextOf<"apply">, steps: readonly FleetStep[]): void {
   const { dryRun, awaitsResults } = context.settings;
-  const isUntried = ({ plan: { change, next: { present } }, isStaged }: FleetStep) =>
-    change.change !== "unchanged" && !isStaged && present?.timing.type === "every" &&
+  const isUntried = ({ plan: { change, next: { present } } }: FleetStep) =>
+    change.change !== "unchanged" && present?.timing.type === "every" &&
     !present.job;
   if (!context.terminal || dryRun || awaitsResults || !steps.some(isUntried)) return;
   printLine(context, 'apply has not waited for results: "gcheck deploy" does, and rolls back');
@@ -103,20 +101,20 @@ function isUnchanged({ plan }: FleetStep): boolean {
   return plan.change.change === "unchanged";
 }
 
-/** Sends the steps in order, up to the first that fails. `Interrupted` names what was changed. */
+/** Sends the steps in order. `Interrupted` names what was changed. */
 async function sendSteps(
   context: ContextOf<"apply">,
   steps: readonly FleetStep[],
-  options: Omit<SendingOptions, "isStaged">,
+  signer: Signer | undefined,
 ): Promise<ScheduleChange[]> {
-  const confirmed = await confirmUnchanged(context, steps, options.signer);
+  const confirmed = await confirmUnchanged(context, steps, signer);
   const changes: ScheduleChange[] = [];
   for (const step of steps) {
-    const { name, plan, isStaged } = step;
+    const { name, plan } = step;
     await printHeading(context, step);
     await step.recordOrigin?.();
     const change = confirmed.get(name) ??
-      await carryOut(plan, { ...options, isStaged }).catch((error) => {
+      await writePlan(plan, signer).catch((error) => {
         if (!(error instanceof Interrupted)) throw error;
         const pending = error.message ||
           `${name} may have been changed; repeat the command to continue`;
@@ -127,7 +125,6 @@ async function sendSteps(
       ? withoutContents(change, plan)
       : change;
     if (context.settings.output === "text") context.print(changeText(shown, context));
-    if (change.failures) break;
   }
   return changes;
 }
@@ -201,8 +198,7 @@ function printResult(
   const { strict } = context.settings;
   const record: ApplyRecord = {
     schedules: changes.map(changeRecord),
-    skipped: steps.slice(changes.length).filter((step) => !isUnchanged(step))
-      .map(({ name }) => name),
+    skipped: [],
     unlisted,
     ...(secrets && { secrets: secrets.records }),
   };
@@ -219,9 +215,7 @@ function printResult(
     EXIT_CODE.ok;
 }
 
-function notesOf({ skipped, unlisted }: ApplyRecord): string {
-  const line = (head: string, names: readonly string[]) =>
-    names.length === 0 ? "" : `${head}: ${names.join(", ")}\n`;
-  return line("not changed after that failure", skipped) +
-    line("not in the file, and kept without -prune", unlisted);
+function notesOf({ unlisted }: ApplyRecord): string {
+  if (unlisted.length === 0) return "";
+  return `not in the file, and kept without -prune: ${unlisted.join(", ")}\n`;
 }

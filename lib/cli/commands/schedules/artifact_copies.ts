@@ -21,9 +21,9 @@ const POLL_MAX_MS = 500;
 /** Waits, up to `-timeout`, until another member has all artifacts of a written change. Warns if none has. */
 export async function awaitCopies(plan: Plan, change: ScheduleChange): Promise<void> {
   const { context, name, next: { present } } = plan;
-  const { receipts = [], failures } = change;
+  const { receipts = [] } = change;
   // In a cluster of one member, there can be no second copy.
-  if (present === undefined || failures || receipts.length < 2) return;
+  if (present === undefined || receipts.length < 2) return;
   const deadlineMs = context.clock.nowMs() + context.settings.timeoutMs;
   for (const root of new Set(listArtifacts(present.checks).map(({ list }) => list))) {
     const problem = await ifInterrupted(

@@ -2,6 +2,7 @@
  * `-wait` of `schedule add` and `apply`: waits until the members have run a version with its repairs.
  * @module
  */
+import { EXIT_CODE } from "../../../base/errors.ts";
 import { weightOf } from "../../../base/rendezvous.ts";
 import { mayUseSecret } from "../../../checks/secrets/named.ts";
 import type { Definition } from "../../../operations/schedules/definition.ts";
@@ -14,12 +15,13 @@ import type {
   StageFailureRecord,
 } from "../../../model/views/records/schedule_records.ts";
 import { pollUntil } from "../../poll.ts";
-import { resultsText, type ScheduleChange } from "../../schedule_output.ts";
+import { changeStatus, resultsText, type ScheduleChange } from "../../schedule_output.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, repliesTo } from "../daemon_replies.ts";
 import { ifInterrupted } from "../interrupted.ts";
-import type { Plan } from "./schedule_plan.ts";
+import { askReceipts } from "../entries.ts";
+import { type Plan, readStored } from "./schedule_plan.ts";
 import { countingFailures, judgeMember, pollMs, type WrittenVersion } from "./version_verdict.ts";
 
 /** With `-wait`: adds the results of the members to a change that was written, and prints them as text. */
@@ -28,13 +30,34 @@ export async function withFirstResults(
   change: ScheduleChange,
 ): Promise<ScheduleChange> {
   const { context, name, next: { present } } = plan;
-  if (!context.settings.awaitsResults || present === undefined || change.failures) return change;
+  if (!context.settings.awaitsResults || present === undefined) return change;
   const results = await ifInterrupted(
     awaitResults(plan, change),
     `interrupted; schedule ${name} is sent, and "gcheck status ${name}" shows its results`,
   );
   if (context.settings.output === "text") context.print(resultsText(name, results, context));
   return { ...change, results };
+}
+
+/** `-wait` after a deployment, whose record is printed already. Returns the exit code. */
+export async function awaitDeployed(plans: readonly Plan[]): Promise<number> {
+  const statuses: number[] = [];
+  for (const plan of plans.filter(({ next }) => next.present)) {
+    const { context, name } = plan;
+    const entry = (await readStored(context, name)).current.entry!;
+    const receipts = await askReceipts(context, entry) ?? [];
+    const change = await withFirstResults(plan, {
+      ...plan.change,
+      version: entry.counter,
+      receipts,
+    });
+    const status = changeStatus(change);
+    if (status !== EXIT_CODE.ok && context.settings.output !== "text") {
+      context.printError(resultsText(name, change.results!, context));
+    }
+    statuses.push(status);
+  }
+  return statuses.includes(EXIT_CODE.failed) ? EXIT_CODE.failed : Math.max(0, ...statuses);
 }
 
 /** By member: when it has last got or lost a secret of a schedule, by its own clock. */

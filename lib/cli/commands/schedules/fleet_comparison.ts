@@ -25,7 +25,6 @@ import {
   withSignature,
 } from "./schedule_plan.ts";
 import { findSchedulesToSign } from "./schedules_to_sign.ts";
-import { needsStages } from "./schedule_rollout.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { type FleetSecrets, planFleetSecrets } from "../secrets/fleet_secrets.ts";
@@ -36,8 +35,6 @@ import type { FleetFile, Wanted } from "./fleet_reader.ts";
 export interface FleetStep {
   readonly name: string;
   readonly plan: Plan;
-  /** Whether `apply` sends it in stages. */
-  readonly isStaged: boolean;
   /**
    * For a new schedule of a fleet file with a name: records its origin. To be called just before its first write,
    * so that `-prune` finds the schedule even if the command is then interrupted.
@@ -57,7 +54,7 @@ export interface FleetChange {
   readonly mistakes: readonly string[];
 }
 
-/** Compares a file with the cluster. If it `isDeployed`, `deploy` chooses the stages. Raises `UsageError`. */
+/** Compares a file with the cluster. Raises `UsageError`. */
 export async function compareFleet(
   context: ContextWith<"dryRun" | "prunes">,
   { wanted, secrets: values, listsAllSchedules, origin, rollback }: FleetFile,
@@ -103,7 +100,6 @@ export async function compareFleet(
   const writes = bound.map((plan): FleetStep => ({
     name: plan.name,
     plan: refused.has(plan) ? withSignature(plan, signer) : plan,
-    isStaged: !isDeployed && needsStages(plan, cluster),
   }));
   const steps = withinLimit(writes, removals, cluster).map((step): FleetStep => {
     const before = { name: step.name, target: step.plan.versions.present?.target };
@@ -153,7 +149,7 @@ function planRemoval(context: CommandContext, stored: Stored): FleetStep {
     version: current.entry!.counter + 1,
     change: "removed",
   } as const;
-  return { name, plan: { ...stored, context, change, next: {} }, isStaged: false };
+  return { name, plan: { ...stored, context, change, next: {} } };
 }
 
 /** Compares a schedule of the file with the cluster. Raises `UsageError`. */

@@ -1,5 +1,6 @@
 /**
- * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
+ * The command `schedule add`: adds a schedule or replaces it, and shows the difference. With `-batch-size`, it is
+ * `deploy -yes`.
  * @module
  */
 import { changeStatus, printChange } from "../../schedule_output.ts";
@@ -22,9 +23,8 @@ import {
   readStored,
   type Stored,
   withSignature,
+  writePlan,
 } from "./schedule_plan.ts";
-import { needsStages } from "./schedule_rollout.ts";
-import { carryOut } from "./staged_change.ts";
 import { uploadArtifacts } from "../upload.ts";
 import { awaitCopies } from "./artifact_copies.ts";
 import { withFirstResults } from "./first_results.ts";
@@ -32,7 +32,7 @@ import { printNextRuns } from "./next_runs.ts";
 
 /** Adds the schedule `name`. Returns the exit code. */
 export async function addSchedule(
-  given: ContextWith<"files" | "resetsOmitted" | "dryRun">,
+  given: ContextWith<"files" | "resetsOmitted" | "dryRun" | "rollout">,
   name: string,
 ): Promise<number> {
   const read = await readSchedule(given, { name, place: name });
@@ -46,13 +46,18 @@ export async function addSchedule(
   const settings = existing ? keepOmitted(given.settings, existing) : given.settings;
   const context = deriveContext(given, { settings });
   const draft = { ...read.draft, ...readScope(context, name) };
+  const source = settings.files![0]!;
+  const origin = { ...await locateFile(context, source), isRole: true };
+  const file = { origin, wanted: [{ ...read, context, draft }], listsAllSchedules: false };
+  if (settings.rollout !== undefined) {
+    const { planInStages } = await import("../deploy/deploy.ts");
+    return await (await planInStages(context, file, source)).send();
+  }
   if (checkTarget(context, facts.members)) await askToContinue(context);
   checkSameTags(context, draft, facts.members);
   const inChecks = await reviewChecks(context, draft, facts.members);
   checkScheduleGuard(draft, facts.schedules, facts.members);
   const plan = withSignature(await planChange(context, draft, facts), signer);
-  const origin = { ...await locateFile(context, settings.files![0]!), isRole: true };
-  const file = { origin, wanted: [{ ...read, draft }] };
   const others: Stored[] = [];
   for (const each of mayConflict ? cluster.schedules : []) {
     if (each.name !== name) others.push(await readIfPossible(context, each.name, cluster));
@@ -66,12 +71,11 @@ export async function addSchedule(
     }),
     ...inChecks,
   ]);
-  const isStaged = needsStages(plan, facts);
   await uploadArtifacts(context, draft.checks);
-  const change = await carryOut(plan, { isStaged, signer, source: settings.files![0]!, origin });
+  const change = await writePlan(plan, signer);
   // The origin has the names of the variables, which the next version must not omit.
   const needsOrigin = read.variables?.names.length || findRecordedOrigin(cluster, name);
-  if (needsOrigin && !settings.dryRun && !change.failures) {
+  if (needsOrigin && !settings.dryRun) {
     await recordOrigins(context, file, { plans: [plan], cluster, signer });
   }
   // Text is printed before the waits. JSON is printed after them, so that it includes their results.

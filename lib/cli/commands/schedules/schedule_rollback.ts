@@ -1,6 +1,6 @@
 /**
  * The command `schedule rollback`: ends an unfinished roll-out or deployment, or else restores the previous version.
- * With `-batch-size`, it restores that version in stages.
+ * With `-batch-size`, it deploys that version as `deploy -yes` does.
  * @module
  */
 import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
@@ -25,9 +25,8 @@ import {
   readFacts,
   type Stored,
   warnOfForeignVersion,
+  writePlan,
 } from "./schedule_plan.ts";
-import { needsStages } from "./schedule_rollout.ts";
-import { carryOut } from "./staged_change.ts";
 import { diffDefinitions } from "../../../operations/schedules/difference.ts";
 import { warn } from "../../safety_checks.ts";
 import { ADVICE_IF_UNRECOVERED } from "../../deploy/advice.ts";
@@ -47,9 +46,8 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
     );
   }
   const plan = endsStage ? planToEndStage(context, facts) : restoring(context, facts);
-  const isStaged = needsStages(plan, facts);
-  // A staged roll-out prints this warning itself.
-  if (!isStaged || context.settings.dryRun) warnOfForeignVersion(plan, signer);
+  if (rollout && !endsStage) return await deployRestored(plan);
+  warnOfForeignVersion(plan, signer);
   const id = endsStage && !context.settings.dryRun ? facts.versions.stage!.deployment : undefined;
   const view = id && (await readOpenDeployments(context)).find((it) => it.deployment.id === id);
   if (view) {
@@ -70,12 +68,23 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
   if (definition && plan.change.change !== "unchanged") {
     await warnOfChangedSecrets(context, { name, definition });
   }
-  const change = await carryOut(plan, { isStaged, signer, source: `schedule rollback ${name}` });
+  const change = await writePlan(plan, signer);
   const status = printChange(context, change);
-  // A deployment ends the halt itself.
-  const isStored = !isStaged && change.change !== "unchanged" && !context.settings.dryRun;
+  const isStored = change.change !== "unchanged" && !context.settings.dryRun;
   if (isStored) await resumeAfterRollback(plan, change, signer);
   return status;
+}
+
+/** Deploys the version that a plan restores. Returns the exit code. */
+async function deployRestored({ context, name, next }: Plan): Promise<number> {
+  const { secrets: _secrets, restoration: _files, ...definition } = next.present!;
+  await warnOfChangedSecrets(context, { name, definition: next.present! });
+  const draft = { ...definition, name, restores: next.present! };
+  const rollback = `schedule rollback ${name}`;
+  const wanted = [{ context, place: `schedule ${name}`, draft }];
+  const { planInStages } = await import("../deploy/deploy.ts");
+  const file = { wanted, listsAllSchedules: false, rollback };
+  return await (await planInStages(context, file, rollback)).send();
 }
 
 /**

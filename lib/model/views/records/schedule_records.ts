@@ -138,8 +138,6 @@ export interface ScheduleChangeRecord {
     | "rolled_back";
   /** For `schedule add`: the differences from the previous version. */
   readonly differences?: readonly DifferenceRecord[];
-  /** The failures that caused a roll-out to be rolled back. */
-  readonly failures?: readonly StageFailureRecord[];
   /** True after a dry run, which changes nothing. */
   readonly dry_run?: true;
   /** Whether each member has received the change. Absent after a dry run. */
@@ -173,11 +171,11 @@ export interface StageFailureRecord {
   readonly reason: string;
 }
 
-/** What `gcheck apply` has done. */
+/** What `gcheck apply` has done without `-batch-size`. */
 export interface ApplyRecord {
-  /** The schedules that were processed. The list ends at the first roll-out that failed. */
+  /** In the order in which they were sent. */
   readonly schedules: readonly ScheduleChangeRecord[];
-  /** The schedules that were not changed because an earlier roll-out failed. */
+  /** Always empty. */
   readonly skipped: readonly string[];
   /** The existing schedules that the fleet file does not list. They are removed only with `-prune`. */
   readonly unlisted: readonly string[];

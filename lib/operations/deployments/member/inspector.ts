@@ -417,7 +417,7 @@ export class Inspector {
   #listSchedules(isChanged: boolean): Schedule[] {
     const { catalog, schedules, members } = this.#host;
     const { steps, observers } = this.#deployment;
-    // Only `-batch-size` of `apply` and `schedule` gives stages to a job or a cron schedule.
+    // A job or a cron schedule has stages only with `-batch-size`.
     const all = catalog.all().filter((it) => runsAtOnce(it.definition) || this.isStaged(it));
     return all.filter(({ name, control }) =>
       schedules.findActive(name) && !control.paused &&

@@ -20,7 +20,7 @@ for (const repairMs of [10, 2_000]) {
       return n0.gcheck(STAGED, { file: { ...repaired("m"), ...check("ok", { title: "new" }) } });
     };
     const bad = await stage((node) => node.break("ok"));
-    assertMatch(bad.stdout, /failed on n\d: check ok: [^]*base rolled back/);
+    assertMatch(bad.stdout, /failed on n\d: check ok: [^]*rolling back schedule base/);
     assertEquals([bad.status, world.repairs.length], [1, 1]);
     await world.pass(2_000);
     const good = await stage((node) => node.fix("ok"));
@@ -69,7 +69,7 @@ Deno.test("the dry run of a rollback names the version that it goes back to", as
   assertMatch(await planned(), /to the definition of version 5, as version 7;/);
 });
 
-Deno.test("a check that needs its repair in every run does not hold up a stage", async () => {
+Deno.test("a check that needs its repair in every run passes its stage, but not the final plan", async () => {
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;
   node.break("m");
@@ -83,8 +83,9 @@ Deno.test("a check that needs its repair in every run does not hold up a stage",
   };
   const { status, stdout } = await node.gcheck(STAGED, { file: repaired("m") });
   await world.pass(60_000);
+  assertMatch(stdout, /deployed to 1 member[^]*still differs on n0: check m/);
   // Twice in the stage, and once in the first run of the present version.
-  assertEquals([status, world.repairs.length], [0, 3], stdout);
+  assertEquals([status, world.repairs.length], [1, 3], stdout);
 });
 
 Deno.test("-max-repairs counts for one content of a check", async () => {

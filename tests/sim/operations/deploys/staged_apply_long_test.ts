@@ -1,9 +1,10 @@
-/** `-batch-size` of `apply` and `schedule` as a deployment: what it shares with `deploy`, and what it does not. */
+/** `-batch-size` of `apply` and `schedule` is `deploy -yes`. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { managed } from "./deploy_lab.ts";
 import { app, ask, startSite } from "./deploy_site.ts";
 
 const APPLY = "apply fleet.json -batch-size 1";
+const DEPLOY = "deploy fleet.json -batch-size 1";
 
 async function startApp(webServers = 2) {
   const site = await startSite(webServers, { hasService: false });
@@ -19,43 +20,82 @@ Deno.test("a version that fails in the watch is rolled back with its files", asy
   const apply = await site.begin(`${APPLY} -stage-delay 1m`);
   const canary = await apply.printed(/watching (\w+)/);
   site.programs.health = (member) => member !== canary || site.read(member) === "one";
-  assertMatch(await apply.end(1), /failed on n\d: check answers[^]*app rolled back, version 5/);
+  assertMatch(await apply.end(1), /failed on n\d: check answers/);
   assertEquals([site.versions(), site.versions("extra")], ["one one", "old old"]);
 });
 
-Deno.test("the JSON and the exit codes are those of a change, also with a member that is down", async () => {
-  using site = await startApp(3);
-  site.webs[2].kill();
-  await site.world.pass(60_000);
-  const apply = async (text: string, code: number) => {
-    site.write({ app: app(text) });
-    const [record] = JSON.parse(await site.run(`${APPLY} -o json`, code)).schedules;
-    const { change, version, members, failures = [], differences, ...rest } = record;
-    assertEquals([differences.length > 0, rest], [true, { schedule: "app" }]);
-    assertEquals(members.map(({ state }) => state), ["held", "held", "held", "unreached"]);
-    return [change, version, failures.map(({ check }) => check)];
-  };
-  assertEquals(await apply("two", 3), ["replaced", 4, []]);
-  assertEquals(await apply("bad", 1), ["rolled_back", 6, ["answers"]]);
+for (
+  const line of [
+    DEPLOY,
+    APPLY,
+    "schedule add app -file app.json -every 1m -batch-size 1",
+  ]
+) {
+  Deno.test(`${line} has the JSON and the exit codes of a deploy`, async () => {
+    using site = await startApp(3);
+    site.webs[2].kill();
+    await site.world.pass(60_000);
+    const send = async (text: string, code: number) => {
+      site.write({ app: app(text) });
+      const { result, schedules } = JSON.parse(await site.run(`${line} -o json`, code));
+      return [result, schedules[0].left_out, schedules[0].failures.map(({ check }) => check)];
+    };
+    assertEquals(await send("two", 3), ["incomplete", ["n3"], []]);
+    assertEquals(await send("bad", 1), ["failed", ["n3"], ["answers"]]);
+  });
+}
+
+Deno.test("the key batch-size makes apply a deploy, and a dry run stays one", async () => {
+  using site = await startApp();
+  site.write({ app: app("two") }, { app: { "batch-size": 1 } });
+  assertMatch(await site.run("apply fleet.json -dry-run"), /would be replaced/);
+  assertEquals(JSON.parse(await site.run("apply fleet.json -o json")).result, "deployed");
 });
 
-Deno.test("apply takes a schedule over from a deploy that is running", async () => {
+Deno.test("schedule rollback -batch-size deploys the previous version", async () => {
   using site = await startApp();
-  const deploy = await site.deploy({ app: app("two") }, "-stage-delay 1h");
+  await site.install({ app: app("two") });
+  const { result } = JSON.parse(await site.run("schedule rollback app -batch-size 1 -o json"));
+  assertEquals([result, site.versions()], ["deployed", "one one"]);
+});
+
+Deno.test("apply waits for a deploy that is running", async () => {
+  using site = await startApp();
+  const deploy = await site.deploy({ app: app("two") }, "-stage-delay 1m");
   await deploy.printed(/watching (\w+)/);
   site.write({ app: app("three") });
-  assertNotMatch(await (await site.begin(APPLY)).end(0), /waiting for the deploy/);
-  await deploy.end(1);
+  assertMatch(await (await site.begin(APPLY)).end(0), /waiting for the deploy/);
+  await deploy.end(0);
   assertEquals(site.versions(), "three three");
 });
 
-Deno.test("apply exits with 2 if somebody changes its schedule, and leaves that change", async () => {
+Deno.test("a failure in another schedule counts, unless -ignore names it", async () => {
+  using site = await startApp();
+  site.programs.has = (member, text) => site.read(member) === text;
+  await site.install({ other: { page: ask("has one") } });
+  site.write({ app: app("two") });
+  assertMatch(await site.run(`${APPLY} -stage-delay 40s`, 1), /-ignore other/);
+  assertEquals(site.versions(), "one one");
+  await site.run(`${APPLY} -stage-delay 40s -ignore other`);
+  assertEquals(site.versions(), "two two");
+});
+
+Deno.test("-wait fails for a check that the deploy has tolerated", async () => {
+  using site = await startApp();
+  site.programs.has = () => false;
+  await site.install({ app: { ...app("one"), old: ask("has it") } });
+  site.write({ app: { ...app("two"), old: ask("has it") } });
+  assertMatch(await site.run(`${APPLY} -wait`, 1), /old/);
+  assertEquals(site.versions(), "two two");
+});
+
+Deno.test("apply fails if somebody changes its schedule, and leaves that change", async () => {
   using site = await startApp();
   site.write({ app: app("two") });
   const apply = await site.begin(`${APPLY} -stage-delay 1h`);
   await apply.printed(/watching (\w+)/);
   await site.install({ app: app("three") });
-  assertMatch(await apply.end(2), /changed meanwhile/);
+  assertMatch(await apply.end(1), /changed meanwhile/);
   await site.world.pass(10_000);
   assertEquals(site.versions(), "three three");
 });
@@ -66,7 +106,10 @@ Deno.test("a version that the members have rolled back does not return with the 
   const apply = await site.begin(`${APPLY} -stage-delay 1h`);
   await apply.printed(/watching (\w+)/);
   apply.interrupt();
-  assertMatch(await apply.end(130), /repeat the command, or run "gcheck schedule rollback app"/);
+  assertMatch(
+    await apply.end(130),
+    /repeat the command to continue, or run "gcheck schedule rollback app"/,
+  );
   site.programs.health = (member) => !["two", "bad"].includes(site.read(member));
   await site.world.passUntil(() => site.versions() === "one one", 300_000);
   site.write({ app: app("bad") });
@@ -87,9 +130,9 @@ Deno.test("a schedule may break a check that a later one of the file replaces", 
 Deno.test("a job repairs stage by stage, and a cron schedule passes with a repair that is due", async () => {
   using site = await startSite(2, { hasService: false });
   site.write({ app: app("bad") }, { app: { job: true } });
-  assertNotMatch(await site.run(APPLY, 1), /stage 2/);
+  assertNotMatch(await site.run(DEPLOY, 1), /stage 2/);
   site.write({ app: app("one") }, { app: { job: true } });
-  assertMatch(await site.run(APPLY), /stage 2/);
+  assertMatch(await site.run(DEPLOY), /stage 2/);
   assertEquals(site.versions(), "one one");
 
   const cron = { due: { cron: "0 4 1 1 *" } };
@@ -99,7 +142,7 @@ Deno.test("a job repairs stage by stage, and a cron schedule passes with a repai
   await site.run("schedule run due -no-repairs");
   await site.world.pass(10_000);
   site.write({ due: { due, more: ask("health") } }, cron);
-  assertMatch(await site.run(APPLY), /stage 2/);
+  assertMatch(await site.run(DEPLOY), /stage 2/);
   assertEquals(site.texts("/srv/due").join(""), "");
 });
 
@@ -107,5 +150,5 @@ Deno.test("a version that no member can try is not sent", async () => {
   using site = await startApp(1);
   await site.run("maintenance start -nodes n1");
   site.write({ app: app("two") });
-  assertMatch(await site.run(APPLY, 1), /schedule app unchanged, version 1/);
+  assertMatch(await site.run(APPLY, 3), /no canary can test it/);
 });
