@@ -4,7 +4,8 @@
  *
  * Codecs are composed, for example
  *
- *     const POINT: Codec<Point> = row({ x: count(), y: count() });
+ *     type Point = Decoded<typeof POINT>;
+ *     const POINT = row({ x: count(), y: count() });
  *     const bytes = encodeMessage(POINT, { x: 1, y: 2 });
  *     const point = decodeMessage(bytes, { codec: POINT, what: "point" });
  *
@@ -45,6 +46,21 @@ export type Decoded<C> = C extends Codec<infer T> ? T : never;
 
 /** The codecs of all properties of `T`, by property name. */
 export type Fields<T> = { readonly [K in keyof Required<T>]: Codec<T[K]> };
+
+/** The codecs of fields, by their names. */
+export type Codecs = Readonly<Record<string, Codec<unknown>>>;
+
+/** The object that codecs of fields decode. A field that may be undefined is optional. */
+export type Values<F> = Joined<
+  & { readonly [K in keyof F as undefined extends Decoded<F[K]> ? never : K]: Decoded<F[K]> }
+  & { readonly [K in keyof F as undefined extends Decoded<F[K]> ? K : never]?: Decoded<F[K]> }
+>;
+
+/** An intersection as one object. */
+type Joined<T> = { [K in keyof T]: T[K] };
+
+/** `Declared` if a type argument or the context names the object's type `T`, and else `Derived`. */
+export type IfDeclared<T, Declared, Derived> = [keyof T] extends [never] ? Derived : Declared;
 
 /** The variant of the union `T` whose tag `K` is `V`. */
 export type Variant<T, K extends keyof T, V> = T extends unknown ? V extends T[K] ? T : never
@@ -265,8 +281,12 @@ export function dictionary<T>(codec: Codec<T>): Codec<Readonly<Record<string, T>
 
 /**
  * An object, encoded as a map from property names. Undefined properties are left out. Unknown ones
- * are ignored, so that a later version may add some.
+ * are ignored, so that a later version may add some. The object's type is derived from `fields`. If
+ * it is declared elsewhere, `fields` must have a codec for each of its properties.
  */
+export function record<T extends object = object, F extends Codecs = Codecs>(
+  fields: IfDeclared<T, NoInfer<Fields<T>>, F>,
+): Codec<IfDeclared<T, T, Values<F>>>;
 export function record<T extends object>(fields: Fields<T>): Codec<T> {
   const entries = entriesOf(fields);
   return {
@@ -290,6 +310,9 @@ export function record<T extends object>(fields: Fields<T>): Codec<T> {
  * An object, encoded as an array of its properties in the order of `fields`. Further items are
  * ignored, so that a later version may append some.
  */
+export function row<T extends object = object, F extends Codecs = Codecs>(
+  fields: IfDeclared<T, NoInfer<Fields<T>>, F>,
+): Codec<IfDeclared<T, T, Values<F>>>;
 export function row<T extends object>(fields: Fields<T>): Codec<T> {
   const entries = entriesOf(fields);
   return {

@@ -8,14 +8,17 @@ import { EVERY_MAX_MS, EVERY_MIN_MS, NAME_MAX_BYTES, SCHEDULE_COUNT_MAX } from "
 import {
   checked,
   type Codec,
+  type Codecs,
   count,
   type Fields,
+  type IfDeclared,
   list,
   malformed,
   optional,
   row,
   taggedRow,
   text,
+  type Values,
 } from "../base/msgpack_codec.ts";
 import { AMOUNT, type Amount } from "./amount.ts";
 
@@ -67,7 +70,10 @@ export function between(least: number, most: number): Codec<number> {
  * A row that refuses unknown items, so that a node never runs a schedule while ignoring a setting of a later
  * release.
  */
-export function exactRow<T extends object>(fields: Fields<T>): Codec<T> {
+export function exactRow<T extends object = object, F extends Codecs = Codecs>(
+  fields: IfDeclared<T, NoInfer<Fields<T>>, F>,
+): Codec<IfDeclared<T, T, Values<F>>>;
+export function exactRow(fields: Codecs): Codec<object> {
   const codec = row(fields);
   return {
     ...codec,

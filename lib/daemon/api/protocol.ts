@@ -22,7 +22,8 @@
  * client's proof is that of SCRAM (`lib/operations/security/tokens/named_token.ts`).
  * @module
  */
-import type { REPLIES, REQUESTS, Values } from "./requests.ts";
+import type { Values } from "../../base/msgpack_codec.ts";
+import type { REPLIES, REQUESTS } from "./requests.ts";
 
 export type { ReplyErrorCode } from "./message_parts.ts";
 

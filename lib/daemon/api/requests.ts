@@ -15,13 +15,13 @@ import {
 import {
   boolean,
   bytes,
-  type Codec,
+  type Codecs,
   count,
-  type Decoded,
   list,
   optional,
   record,
   text,
+  type Values,
 } from "../../base/msgpack_codec.ts";
 import { ENTRY, ENTRY_NAME } from "../../gossip/replication/entry.ts";
 import {
@@ -735,14 +735,6 @@ export const REPLIES = {
     kind: optional(FREE_TEXT),
   },
 };
-
-/** The codecs of fields, by their names. */
-export type Codecs = Readonly<Record<string, Codec<unknown>>>;
-
-/** The object that codecs of fields decode. A field that may be undefined is optional. */
-export type Values<F> =
-  & { readonly [K in keyof F as undefined extends Decoded<F[K]> ? never : K]: Decoded<F[K]> }
-  & { readonly [K in keyof F as undefined extends Decoded<F[K]> ? K : never]?: Decoded<F[K]> };
 
 function request<
   FieldCodecs extends Codecs,
