@@ -14,6 +14,7 @@ import {
   checked,
   type Codec,
   count,
+  type Decoded,
   decodeMessage,
   encodeMessage,
   list,
@@ -62,20 +63,6 @@ export type ArtifactName = {
   readonly size: number;
 };
 
-/** The root chunk. */
-export interface ArtifactRoot {
-  readonly type: "file" | "folder";
-  /** How many chunks at the start of the index are parts of the file list. */
-  readonly parts: number;
-  readonly index: readonly string[];
-}
-
-/** A chunk with its size in bytes. */
-export interface ChunkRecord {
-  readonly digest: string;
-  readonly size: number;
-}
-
 /** A regular file in a list. */
 export interface FileEntry {
   readonly type: "file";
@@ -101,27 +88,27 @@ export const CHUNK_DIGEST: Codec<string> = mapped(bytes({ min: DIGEST_BYTES, max
 });
 
 /** A member's progress in fetching the chunks that it needs. */
-export interface MemberPull {
-  readonly node: string;
-  readonly bytes: number;
-  readonly neededBytes: number;
-}
-
+export type MemberPull = Decoded<typeof MEMBER_PULL>;
 /** A `MemberPull` as it travels. */
-export const MEMBER_PULL: Codec<MemberPull> = row<MemberPull>({
+export const MEMBER_PULL = row({
   node: text({ max: NAME_MAX_BYTES }),
   bytes: count(),
   neededBytes: count(),
 });
 
+/** A chunk with its size in bytes. */
+export type ChunkRecord = Decoded<typeof CHUNK_RECORD>;
 /** A `ChunkRecord` as a client offers it. */
-export const CHUNK_RECORD: Codec<ChunkRecord> = row<ChunkRecord>({
+export const CHUNK_RECORD = row({
   digest: CHUNK_DIGEST,
   size: count(CHUNK_BYTES),
 });
 
-const ROOT = row<ArtifactRoot>({
+/** The root chunk. */
+export type ArtifactRoot = Decoded<typeof ROOT>;
+const ROOT = row({
   type: oneOf(["file", "folder"]),
+  /** How many chunks at the start of the index are parts of the file list. */
   parts: count(CHUNKS_MAX),
   index: list(CHUNK_DIGEST),
 });

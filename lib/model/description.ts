@@ -5,7 +5,7 @@
  */
 import type { Check } from "./check.ts";
 import { SIGNATURE_MAX_BYTES } from "../base/limits.ts";
-import { boolean, bytes, type Codec, optional, record, text } from "../base/msgpack_codec.ts";
+import { boolean, bytes, type Decoded, optional, record, text } from "../base/msgpack_codec.ts";
 import { literalPath } from "../base/paths.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { Batch } from "./batch.ts";
@@ -17,23 +17,16 @@ import { SENDER, type Sender } from "./sender.ts";
 export const COMMAND_MAX_BYTES = 1_024;
 
 /** What a batch does and who sent it. */
-export interface BatchDescription {
-  /** The command of `gcheck run` or `copy`, as a shell would read it; absent for a check file. */
-  readonly command?: string;
-  readonly dryRun?: boolean;
-  /** Set by `run -same`. */
-  readonly isCompared?: boolean;
-  readonly sender?: Sender;
-  /** As in the batch; it names the key. */
-  readonly signature: Uint8Array;
-}
-
+export type BatchDescription = Decoded<typeof DESCRIPTION>;
 /** A description as the journal stores it. */
-export const DESCRIPTION: Codec<BatchDescription> = record<BatchDescription>({
+export const DESCRIPTION = record({
+  /** The command of `gcheck run` or `copy`, as a shell would read it; absent for a check file. */
   command: optional(text({ max: COMMAND_MAX_BYTES })),
   dryRun: optional(boolean),
+  /** Set by `run -same`. */
   isCompared: optional(boolean),
   sender: optional(SENDER),
+  /** As in the batch; it names the key. */
   signature: bytes({ max: SIGNATURE_MAX_BYTES }),
 });
 

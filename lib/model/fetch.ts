@@ -7,8 +7,8 @@ import { PATH_MAX_BYTES, REASON_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
   checked,
-  type Codec,
   count,
+  type Decoded,
   decodeMessage,
   encodeMessage,
   list,
@@ -51,21 +51,15 @@ export const FETCH_STATUSES = [
 export type FetchStatus = typeof FETCH_STATUSES[number];
 
 /** The end of a fetch on one member. */
-export interface FetchEnd {
-  readonly status: FetchStatus;
-  /** Why there is no file; for `fetched`, what has happened to the file meanwhile. */
-  readonly reason?: string;
-  /** For `fetched`: the SHA-256 of what the member has read, in hexadecimal. */
-  readonly sha256?: string;
-  /** For `fetched`: when the file was last changed, in Unix milliseconds. */
-  readonly modifiedMs?: number;
-}
-
+export type FetchEnd = Decoded<typeof FETCH_END>;
 /** A `FetchEnd` as it travels. */
-export const FETCH_END: Codec<FetchEnd> = record<FetchEnd>({
+export const FETCH_END = record({
   status: oneOf(FETCH_STATUSES),
+  /** Why there is no file; for `fetched`, what has happened to the file meanwhile. */
   reason: optional(text({ max: REASON_MAX_BYTES })),
+  /** For `fetched`: the SHA-256 of what the member has read, in hexadecimal. */
   sha256: optional(text({ min: 64, max: 64 })),
+  /** For `fetched`: when the file was last changed, in Unix milliseconds. */
   modifiedMs: optional(count(8.64e15)),
 });
 

@@ -3,22 +3,12 @@
  * it is signed with the checks.
  * @module
  */
-import { type Codec, count, optional, row, text } from "../base/msgpack_codec.ts";
+import { type Codec, count, type Decoded, optional, row, text } from "../base/msgpack_codec.ts";
 
 /** The longest time of `-drain` and of `-healthy-timeout`. */
 export const GUARD_MAX_MS: number = 24 * 3_600_000;
 /** The default of `-healthy-timeout`. */
 export const HEALTHY_TIMEOUT_MS: number = 5 * 60_000;
-
-/** What a member does before and after its change. */
-export interface Guard {
-  /** The schedule that it must pass after the change; see `healthSchedules`. */
-  readonly schedule: string;
-  /** The time that the member has to pass that schedule. */
-  readonly timeoutMs: number;
-  /** How long it is drained before the change; absent if it is not drained. */
-  readonly drainMs?: number;
-}
 
 /** Maximum length of the value of `-healthy`. */
 export const HEALTHY_MAX_BYTES = 128;
@@ -31,9 +21,14 @@ export function healthSchedules(healthy: string): string[] {
 /** The value of `-healthy`. */
 export const GUARD_SCHEDULE: Codec<string> = text({ min: 1, max: HEALTHY_MAX_BYTES });
 
+/** What a member does before and after its change. */
+export type Guard = Decoded<typeof GUARD>;
 /** A guard as it travels in a body. */
-export const GUARD: Codec<Guard> = row<Guard>({
+export const GUARD = row({
+  /** The schedule that it must pass after the change; see `healthSchedules`. */
   schedule: GUARD_SCHEDULE,
+  /** The time that the member has to pass that schedule. */
   timeoutMs: count(GUARD_MAX_MS),
+  /** How long it is drained before the change; absent if it is not drained. */
   drainMs: optional(count(GUARD_MAX_MS)),
 });

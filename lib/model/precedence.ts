@@ -4,7 +4,7 @@
  * @module
  */
 import { NAME_MAX_BYTES } from "../base/limits.ts";
-import { type Codec, count, list, row, text, trailing } from "../base/msgpack_codec.ts";
+import { count, type Decoded, list, row, text, trailing } from "../base/msgpack_codec.ts";
 import type { BatchId } from "./id.ts";
 import { BATCH_ID, batchIds } from "./id_codec.ts";
 
@@ -18,48 +18,40 @@ export const SUSPECTS_MAX = 16;
 export const RANK_MAX: number = 2 ** 52;
 
 /** An earlier batch that the origin had when it issued a later one. */
-export interface Predecessor {
-  readonly id: BatchId;
-  readonly rank: number;
+const PREDECESSOR = row({
+  id: BATCH_ID,
+  rank: count(RANK_MAX),
   /** Time from the issue of the later batch until this predecessor expires; 0 for never. */
-  readonly expiresInMs: number;
-}
+  expiresInMs: count(),
+});
 
 /** The position of a batch in the order of the batches that change hosts. */
-export interface Precedence {
+export type Precedence = Decoded<typeof PRECEDENCE>;
+/** A precedence as it travels in a batch and in a reply. */
+export const PRECEDENCE = row({
   /**
    * A hybrid logical clock: the origin's time in Unix milliseconds, but higher than the rank of every
    * batch that the origin has. Nodes start batches in the order of their ranks.
    */
-  readonly rank: number;
+  rank: count(RANK_MAX),
   /**
    * The direct predecessors. Together with their own predecessors, they cover all unexpired batches that the
    * origin has, except held batches.
    */
-  readonly after: readonly Predecessor[];
+  after: list(
+    PREDECESSOR,
+    PREDECESSORS_MAX,
+  ),
   /** The origin's own batches with a higher rank than this had not ended when it issued this one. */
-  readonly endedRank: number;
+  endedRank: count(RANK_MAX),
   /** Further batches, of any origin, that had not ended then. Absent in older batches. */
-  readonly underway?: readonly BatchId[];
+  underway: trailing(batchIds(UNDERWAY_MAX)),
   /** The members that were suspect or down for the origin. This batch may end without them before they notice. */
-  readonly suspects?: readonly string[];
+  suspects: trailing(list(text({ min: 1, max: NAME_MAX_BYTES }), SUSPECTS_MAX)),
   /**
    * The origin has restarted, and does not know whether its batches up to this rank had ended. Its others up to
    * `endedRank` had, unless `underway` names them. Absent in older batches.
    */
-  readonly unknownRank?: number;
-}
-
-/** A precedence as it travels in a batch and in a reply. */
-export const PRECEDENCE: Codec<Precedence> = row<Precedence>({
-  rank: count(RANK_MAX),
-  after: list(
-    row<Predecessor>({ id: BATCH_ID, rank: count(RANK_MAX), expiresInMs: count() }),
-    PREDECESSORS_MAX,
-  ),
-  endedRank: count(RANK_MAX),
-  underway: trailing(batchIds(UNDERWAY_MAX)),
-  suspects: trailing(list(text({ min: 1, max: NAME_MAX_BYTES }), SUSPECTS_MAX)),
   unknownRank: trailing(count(RANK_MAX)),
 });
 

@@ -10,6 +10,7 @@ import {
   type Codec,
   type Codecs,
   count,
+  type Decoded,
   type Fields,
   type IfDeclared,
   list,
@@ -20,25 +21,12 @@ import {
   text,
   type Values,
 } from "../base/msgpack_codec.ts";
-import { AMOUNT, type Amount } from "./amount.ts";
+import { AMOUNT } from "./amount.ts";
 
 /** When a schedule runs. `zone` is a name of the IANA database. */
 export type Timing =
   | { readonly type: "every"; readonly everyMs: number }
   | { readonly type: "cron"; readonly cron: string; readonly zone: string };
-
-/** The limits on the repairs of a schedule. */
-export interface RepairLimits {
-  /** Members that may repair at once. Default: all. */
-  readonly maxRepairing?: Amount;
-  /** Repairs of one check on one member within `repairWindowMs`. */
-  readonly maxRepairs: number;
-  readonly repairWindowMs: number;
-  /** All repairs halt when repairs have failed on this many members. Default: they never halt. */
-  readonly maxFailures?: number;
-  /** The voters that enforce `maxRepairing` and `maxFailures`; empty if neither is set. */
-  readonly arbiters: readonly string[];
-}
 
 /** Maximum voters of a schedule. */
 export const VOTERS_MAX = 5;
@@ -85,13 +73,19 @@ export function exactRow(fields: Codecs): Codec<object> {
   };
 }
 
+/** The limits on the repairs of a schedule. */
+export type RepairLimits = Decoded<typeof REPAIR_LIMITS>;
 /** The encoding of the repair limits of a schedule. */
-export const REPAIR_LIMITS: Codec<RepairLimits> = checked(
-  exactRow<RepairLimits>({
+export const REPAIR_LIMITS = checked(
+  exactRow({
+    /** Members that may repair at once. Default: all. */
     maxRepairing: optional(AMOUNT),
+    /** Repairs of one check on one member within `repairWindowMs`. */
     maxRepairs: between(1, SCHEDULE_COUNT_MAX),
     repairWindowMs: between(EVERY_MIN_MS, EVERY_MAX_MS),
+    /** All repairs halt when repairs have failed on this many members. Default: they never halt. */
     maxFailures: optional(between(1, SCHEDULE_COUNT_MAX)),
+    /** The voters that enforce `maxRepairing` and `maxFailures`; empty if neither is set. */
     arbiters: list(MEMBER, VOTERS_MAX),
   }),
   (limits, at) => {

@@ -8,17 +8,15 @@
  * (`lib/operations/secrets/awaited.ts`).
  * @module
  */
-import { type Codec, count, list, row, text } from "../base/msgpack_codec.ts";
+import { type Codec, count, type Decoded, list, row, text } from "../base/msgpack_codec.ts";
 
 /** The name of a secret or of a schedule, and the number of one of its versions. */
-export interface NamedVersion {
-  readonly name: string;
-  readonly version: number;
-}
+export type NamedVersion = Decoded<typeof NAMED_VERSION>;
+const NAMED_VERSION = row({ name: text({ min: 1, max: 255 }), version: count() });
 
 /** The stored encoding of a list of named versions. */
 export const NAMED_VERSIONS: Codec<readonly NamedVersion[]> = list(
-  row<NamedVersion>({ name: text({ min: 1, max: 255 }), version: count() }),
+  NAMED_VERSION,
   1_000,
 );
 

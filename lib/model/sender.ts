@@ -3,19 +3,15 @@
  * @module
  */
 import { COMMENT_MAX_BYTES, NAME_MAX_BYTES } from "../base/limits.ts";
-import { boolean, type Codec, count, optional, record, text } from "../base/msgpack_codec.ts";
-
-/** Who sent a batch. It has no effect on whether a node runs the batch. */
-export interface Sender {
-  /** The local user who ran `gcheck`, as `gcheck` states it. */
-  readonly user?: string;
-  /** The name of the token that the origin has verified; absent for the daemon's own token. */
-  readonly token?: string;
-  /** The names of the check files of `gcheck check`, without their folders, as `gcheck` states them. */
-  readonly file?: string;
-  /** Set on the dry runs of a plan, which lists for people leave out, and only their targets get. */
-  readonly plan?: boolean;
-}
+import {
+  boolean,
+  type Codec,
+  count,
+  type Decoded,
+  optional,
+  record,
+  text,
+} from "../base/msgpack_codec.ts";
 
 /** Who changed a replicated entry, such as a schedule. */
 export interface Author extends Omit<Sender, "file" | "plan"> {
@@ -26,11 +22,17 @@ export interface Author extends Omit<Sender, "file" | "plan"> {
 
 const NAME = optional(text({ min: 1, max: NAME_MAX_BYTES }));
 
+/** Who sent a batch. It has no effect on whether a node runs the batch. */
+export type Sender = Decoded<typeof SENDER>;
 /** A sender as it travels in an order and in a batch. A map, so that fields can be added. */
-export const SENDER: Codec<Sender> = record<Sender>({
+export const SENDER = record({
+  /** The local user who ran `gcheck`, as `gcheck` states it. */
   user: NAME,
+  /** The name of the token that the origin has verified; absent for the daemon's own token. */
   token: NAME,
+  /** The names of the check files of `gcheck check`, without their folders, as `gcheck` states them. */
   file: NAME,
+  /** Set on the dry runs of a plan, which lists for people leave out, and only their targets get. */
   plan: optional(boolean),
 });
 

@@ -3,23 +3,21 @@
  * @module
  */
 import { CHECK_NAME_MAX_BYTES, META_MAX_BYTES } from "../base/limits.ts";
-import { type Codec, list, optional, row, text } from "../base/msgpack_codec.ts";
+import { type Codec, type Decoded, list, optional, row, text } from "../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { Outcome } from "./check.ts";
 import type { Report } from "./report.ts";
 
 /** Sets one tag, or removes it if there is no value. */
-export interface TagChange {
-  readonly key: string;
-  readonly value?: string;
-}
+export type TagChange = Decoded<typeof TAG_CHANGE>;
+const TAG_CHANGE = row({
+  key: text({ min: 1, max: META_MAX_BYTES }),
+  value: optional(text({ max: META_MAX_BYTES })),
+});
 
 /** The changes of one batch. */
 export const TAG_CHANGES: Codec<readonly TagChange[]> = list(
-  row<TagChange>({
-    key: text({ min: 1, max: META_MAX_BYTES }),
-    value: optional(text({ max: META_MAX_BYTES })),
-  }),
+  TAG_CHANGE,
   META_MAX_BYTES,
 );
 

@@ -11,7 +11,15 @@
  */
 import { join } from "@std/path";
 import { HostError } from "../../base/errors.ts";
-import { count, encodeMessage, list, row, text, tryDecode } from "../../base/msgpack_codec.ts";
+import {
+  count,
+  type Decoded,
+  encodeMessage,
+  list,
+  row,
+  text,
+  tryDecode,
+} from "../../base/msgpack_codec.ts";
 import { smallFile } from "../probes/small_file.ts";
 import { findType } from "../registry.ts";
 import type { Revealed } from "../secrets/secrets.ts";
@@ -30,19 +38,15 @@ const LINES_MAX = 5_000;
 const ABSENT_MAX = 32;
 
 /** The position of a secret in a file. Lines may move, so the line number is not recorded. */
-interface Position {
-  readonly name: string;
-  readonly column: number;
-  readonly length: number;
-  readonly digest: string;
-}
-
-const POSITIONS = list(row<Position>({
+type Position = Decoded<typeof POSITION>;
+const POSITION = row({
   name: text({ max: 255 }),
   column: count(),
   length: count(),
   digest: text({ max: 64 }),
-}));
+});
+
+const POSITIONS = list(POSITION);
 
 /** A marked path. Only `positions` is stored. */
 interface Mark {

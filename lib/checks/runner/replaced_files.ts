@@ -8,6 +8,7 @@
  */
 import {
   boolean,
+  type Decoded,
   decodeMessage,
   encodeMessage,
   optional,
@@ -38,22 +39,17 @@ const FILES_PER_CHANGE_MAX = 16;
 /** The interval at which a member with records deletes the old ones. */
 const PRUNE_MS = 86_400_000;
 
-interface StoredFile extends FileReplacement {
-  readonly before?: string | undefined;
-  /** Absent if the file was removed, or if the daemon went down before it knew the new content. */
-  readonly after?: string | undefined;
-  /** The id of the service's change that replaced the file. */
-  readonly change?: string | undefined;
-  /** Whether every user of the host may read the file, before and after. */
-  readonly isPublic?: boolean | undefined;
-}
-
 const TEXT = optional(text({ max: KEPT_FILE_MAX_BYTES }));
-const STORED_FILE = row<StoredFile>({
+
+type StoredFile = Decoded<typeof STORED_FILE>;
+const STORED_FILE = row({
   before: TEXT,
+  /** Absent if the file was removed, or if the daemon went down before it knew the new content. */
   after: TEXT,
   ...FILE_REPLACEMENT,
+  /** The id of the service's change that replaced the file. */
   change: optional(text({ max: 64 })),
+  /** Whether every user of the host may read the file, before and after. */
   isPublic: optional(boolean),
 });
 

@@ -11,6 +11,7 @@ import { passBytes } from "../../base/platform/pass_bytes.ts";
 import {
   type Codec,
   count,
+  type Decoded,
   decodeMessage,
   encodeMessage,
   optional,
@@ -54,27 +55,20 @@ export function makeRemoteCommand(mode: RelayMode): string {
 }
 
 /** Where a channel leads. */
-export interface RelayRequest {
-  /** An address as the member sees it; absent for its daemon. */
-  readonly address?: Address | undefined;
-}
-
-/** Whether the relay has connected a channel. */
-export interface RelayAnswer {
-  /** Why it has not. */
-  readonly problem?: string | undefined;
-  /** The `UnreachableReason` of that problem. */
-  readonly reason?: string | undefined;
-}
-
+export type RelayRequest = Decoded<typeof RELAY_REQUEST>;
 /** The first message of a channel. */
-export const RELAY_REQUEST: Codec<RelayRequest> = record<RelayRequest>({
+export const RELAY_REQUEST = record({
+  /** An address as the member sees it; absent for its daemon. */
   address: optional(record<Address>({ host: text({ max: 255 }), port: count(65_535) })),
 });
 
+/** Whether the relay has connected a channel. */
+export type RelayAnswer = Decoded<typeof RELAY_ANSWER>;
 /** The answer to it. */
-export const RELAY_ANSWER: Codec<RelayAnswer> = record<RelayAnswer>({
+export const RELAY_ANSWER = record({
+  /** Why it has not. */
   problem: optional(text({ max: RELAY_MESSAGE_MAX_BYTES })),
+  /** The `UnreachableReason` of that problem. */
   reason: optional(text({ max: 64 })),
 });
 

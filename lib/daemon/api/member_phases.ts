@@ -4,7 +4,7 @@
  * call is harmless.
  * @module
  */
-import { boolean, oneOf, row } from "../../base/msgpack_codec.ts";
+import { boolean, type Decoded, oneOf, row } from "../../base/msgpack_codec.ts";
 import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { Batch } from "../../model/batch.ts";
@@ -14,16 +14,14 @@ import { type MemberProgress, type Phase, PHASES } from "../../model/progress.ts
 import type { Clock } from "../../base/platform/runtime.ts";
 
 /** The phase that the calling member has entered. */
-export interface PhaseMessage {
-  readonly batchId: BatchId;
-  readonly phase: Phase;
-}
+export type PhaseMessage = Decoded<typeof PHASE_MESSAGE>;
+const PHASE_MESSAGE = row({ batchId: BATCH_ID_TEXT, phase: oneOf(PHASES) });
 
 /** Reports a phase to the origin of a batch. The response says whether the phase was new. */
 export const ENTER_PHASE: Method<PhaseMessage, boolean> = {
   name: "rollout.phase",
   runsLate: true,
-  request: row<PhaseMessage>({ batchId: BATCH_ID_TEXT, phase: oneOf(PHASES) }),
+  request: PHASE_MESSAGE,
   response: boolean,
 };
 

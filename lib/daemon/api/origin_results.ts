@@ -14,6 +14,7 @@ import {
   boolean,
   bytes,
   count,
+  type Decoded,
   encodeMessage,
   list,
   optional,
@@ -55,24 +56,6 @@ export interface ResultsCursor {
   readonly offset: number;
 }
 
-/** Asks for the results from a cursor on. */
-export interface PageRequest extends ResultsCursor {
-  readonly batchId: BatchId;
-  /** A bit for each position whose final result the reader has; these are left out. */
-  readonly final: Uint8Array;
-}
-
-/** A part of the results of a batch. */
-export interface Page {
-  readonly state: BatchState;
-  /** Whether no member is awaited any more. */
-  readonly settled: boolean;
-  /** The first member's report starts at the request's offset. The last member's report may be incomplete. */
-  readonly members: readonly { readonly position: number; readonly progress: NodeProgress }[];
-  /** Absent on the last page. */
-  readonly next?: ResultsCursor;
-}
-
 /** The parts of a row in the list of batches that only the origin knows. */
 export type OriginCounts = Pick<
   BatchInfo,
@@ -81,40 +64,50 @@ export type OriginCounts = Pick<
 
 const CURSOR = { position: count(), offset: count(REPORT_BODY_MAX_BYTES) };
 
+/** Asks for the results from a cursor on. */
+export type PageRequest = Decoded<typeof PAGE_REQUEST>;
+const PAGE_REQUEST = record({
+  batchId: BATCH_ID_TEXT,
+  ...CURSOR,
+  /** A bit for each position whose final result the reader has; these are left out. */
+  final: bytes({ max: BITMAP_MAX_BYTES }),
+});
+
+/** A part of the results of a batch. */
+export type Page = Decoded<typeof PAGE>;
+const PAGE = record({
+  state: BATCH_STATE,
+  /** Whether no member is awaited any more. */
+  settled: boolean,
+  /** The first member's report starts at the request's offset. The last member's report may be incomplete. */
+  members: list(
+    record({ position: count(), progress: PROGRESS }),
+    PAGE_FULL.members,
+  ),
+  /** Absent on the last page. */
+  next: optional(record<ResultsCursor>(CURSOR)),
+});
+
 /** One page of the results of a batch; none if the member has not collected them. */
 export const RESULTS_PAGE: Method<PageRequest, { readonly page?: Page }> = {
   name: "results.page",
-  request: record<PageRequest>({
-    batchId: BATCH_ID_TEXT,
-    ...CURSOR,
-    final: bytes({ max: BITMAP_MAX_BYTES }),
-  }),
+  request: PAGE_REQUEST,
   response: record<{ page?: Page }>({
-    page: optional(record<Page>({
-      state: BATCH_STATE,
-      settled: boolean,
-      members: list(
-        record<Page["members"][number]>({ position: count(), progress: PROGRESS }),
-        PAGE_FULL.members,
-      ),
-      next: optional(record<ResultsCursor>(CURSOR)),
-    })),
+    page: optional(PAGE),
   }),
 };
 
 /** Asks for the counts of some batches. */
-export interface CountsRequest {
-  readonly batchIds: readonly BatchId[];
-  readonly nodes?: readonly string[];
-}
+export type CountsRequest = Decoded<typeof COUNTS_REQUEST>;
+const COUNTS_REQUEST = record({
+  batchIds: list(BATCH_ID_TEXT, RESULTS_IN_MEMORY_MAX),
+  nodes: optional(NODE_PATTERNS),
+});
 
 /** The counts of those batches whose results the member has in memory, over `nodes` or all members. */
 export const RESULTS_COUNTS: Method<CountsRequest, readonly OriginCounts[]> = {
   name: "results.counts",
-  request: record<CountsRequest>({
-    batchIds: list(BATCH_ID_TEXT, RESULTS_IN_MEMORY_MAX),
-    nodes: optional(NODE_PATTERNS),
-  }),
+  request: COUNTS_REQUEST,
   response: list(
     record<OriginCounts>({
       batchId: BATCH_ID_TEXT,

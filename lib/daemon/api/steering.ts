@@ -5,7 +5,7 @@
  */
 import { BoundedMap } from "../../base/bounded_map.ts";
 import { UsageError } from "../../base/errors.ts";
-import { count, oneOf, optional, record, text } from "../../base/msgpack_codec.ts";
+import { count, type Decoded, oneOf, optional, record, text } from "../../base/msgpack_codec.ts";
 import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { BatchId } from "../../model/id.ts";
@@ -23,10 +23,11 @@ export interface Steer {
 }
 
 /** The answer of the origin. */
-export interface SteerAnswer {
+export type SteerAnswer = Decoded<typeof STEER_ANSWER>;
+const STEER_ANSWER = record({
   /** Why nothing was done. */
-  readonly refusal?: string;
-}
+  refusal: optional(text({ max: 1_000 })),
+});
 
 /** The nonce identifies a repeated request, which must not resume a roll-out that stopped again. */
 export const STEER: Method<Steer & { readonly nonce: number }, SteerAnswer> = {
@@ -36,7 +37,7 @@ export const STEER: Method<Steer & { readonly nonce: number }, SteerAnswer> = {
     step: oneOf(["pause", "resume"]),
     nonce: count(),
   }),
-  response: record<SteerAnswer>({ refusal: optional(text({ max: 1_000 })) }),
+  response: STEER_ANSWER,
 };
 
 export interface SteeringOptions {

@@ -9,6 +9,7 @@ import type { Tokens } from "../../operations/security/tokens/tokens.ts";
 import {
   boolean,
   count,
+  type Decoded,
   encodeMessage,
   optional,
   record,
@@ -28,14 +29,8 @@ export interface Grant {
 }
 
 /** A stored grant. It is valid only while its token has the same stamp, so replacing the token ends it. */
-interface Kept {
-  readonly token?: string;
-  readonly stamp: string;
-  readonly isWall: boolean;
-  readonly expiresAtMs: number;
-}
-
-const KEPT = record<Kept>({
+type Kept = Decoded<typeof KEPT>;
+const KEPT = record({
   token: optional(text({ max: 256 })),
   stamp: text({ max: 64 }),
   isWall: boolean,

@@ -6,20 +6,17 @@ import type { Batch } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
 import { BATCH_ID } from "../../model/id_codec.ts";
 import { rankOf } from "../../model/precedence.ts";
-import { type Codec, count, encodeMessage, row, tryDecode } from "../../base/msgpack_codec.ts";
+import { count, type Decoded, encodeMessage, row, tryDecode } from "../../base/msgpack_codec.ts";
 import { readRecord, type Records } from "../../base/platform/records.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
 
 /** The ages of batches are estimates. One batch counts as sent after another only beyond this margin. */
 const AGE_MARGIN_MS = 2_000;
 
-interface StoredStart {
-  readonly id: BatchId;
-  readonly rank: number;
-}
-
 const KEY = "batch";
-const STORED_START: Codec<StoredStart> = row<StoredStart>({ id: BATCH_ID, rank: count() });
+
+type StoredStart = Decoded<typeof STORED_START>;
+const STORED_START = row({ id: BATCH_ID, rank: count() });
 
 /** Its times are by the monotonic clock. */
 interface Start extends StoredStart {

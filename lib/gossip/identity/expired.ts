@@ -7,8 +7,8 @@ import { formatAddress } from "../../base/address.ts";
 import { META_MAX_BYTES, NAME_MAX_BYTES } from "../../base/limits.ts";
 import {
   bytes,
-  type Codec,
   count,
+  type Decoded,
   decodeMessage,
   encodeMessage,
   row,
@@ -26,18 +26,13 @@ const EXPIRED_KEPT_MS = 30 * 24 * 3_600_000;
 const EXPIRED_MAX = 1_000;
 
 /** The record of one member, whose key is its name. */
-export interface MemberExpiry {
-  /** When it was forgotten, in Unix milliseconds. */
-  readonly atMs: number;
-  readonly address: string;
-  /** Its last metadata, with its tags. */
-  readonly meta: Uint8Array;
-}
-
+export type MemberExpiry = Decoded<typeof MEMBER_EXPIRY>;
 /** The encoding of a `MemberExpiry`. */
-export const MEMBER_EXPIRY: Codec<MemberExpiry> = row({
+export const MEMBER_EXPIRY = row({
+  /** When it was forgotten, in Unix milliseconds. */
   atMs: count(),
   address: text({ max: NAME_MAX_BYTES }),
+  /** Its last metadata, with its tags. */
   meta: bytes({ max: META_MAX_BYTES }),
 });
 

@@ -12,6 +12,7 @@ import {
   boolean,
   type Codec,
   count,
+  type Decoded,
   encodeMessage,
   optional,
   row,
@@ -46,30 +47,21 @@ const SWEEP_MS = 1_000;
 const SWEEPS_AFTER_CHANGE = 10;
 
 /** The value of an entry of `forgotten`. */
-export interface ForgetRecord {
-  /** By the operator's clock, in Unix milliseconds. */
-  readonly atMs: number;
-  /** The local user who ran `gcheck`. */
-  readonly user: string;
-  /** Whether the member itself has asked for it, just before it stops. */
-  readonly leaving?: boolean;
-}
-
-/** The value of an entry of `returned`: the time and the counter of the `forgotten` entry that it cancels. */
-export interface ReturnRecord {
-  readonly atMs: number;
-  readonly counter: number;
-}
-
+export type ForgetRecord = Decoded<typeof FORGET_RECORD>;
 /** The encoding of a `ForgetRecord`. */
-export const FORGET_RECORD: Codec<ForgetRecord> = row<ForgetRecord>({
+export const FORGET_RECORD = row({
+  /** By the operator's clock, in Unix milliseconds. */
   atMs: count(),
+  /** The local user who ran `gcheck`. */
   user: text({ max: NAME_MAX_BYTES }),
+  /** Whether the member itself has asked for it, just before it stops. */
   leaving: optional(boolean),
 });
 
+/** The value of an entry of `returned`: the time and the counter of the `forgotten` entry that it cancels. */
+export type ReturnRecord = Decoded<typeof RETURN_RECORD>;
 /** The encoding of a `ReturnRecord`. */
-export const RETURN_RECORD: Codec<ReturnRecord> = row({ atMs: count(), counter: count() });
+export const RETURN_RECORD = row({ atMs: count(), counter: count() });
 
 export interface ForgottenOptions extends Runtime {
   readonly replication: Pick<Replication, "map">;

@@ -10,8 +10,8 @@ import { MEMBER_RECORDS_MAX } from "../../base/cluster_size.ts";
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
 import {
   boolean,
-  type Codec,
   count,
+  type Decoded,
   encodeMessage,
   row,
   text,
@@ -30,17 +30,12 @@ const RENAMING_KEPT_MS = 30 * 24 * 3_600_000;
 const GOSSIP_MS = 1_000;
 
 /** The value of an entry, whose key is the former name. */
-export interface Renaming {
-  /** The address that the member had under that name. */
-  readonly address: string;
-  /** By the clock of the renamed node, in Unix milliseconds. */
-  readonly atMs: number;
-  readonly isCancelled: boolean;
-}
-
+export type Renaming = Decoded<typeof RENAMING>;
 /** The encoding of a `Renaming`. */
-export const RENAMING: Codec<Renaming> = row({
+export const RENAMING = row({
+  /** The address that the member had under that name. */
   address: text({ max: NAME_MAX_BYTES }),
+  /** By the clock of the renamed node, in Unix milliseconds. */
   atMs: count(),
   isCancelled: boolean,
 });

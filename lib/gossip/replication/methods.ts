@@ -4,7 +4,16 @@
  */
 import { REASON_MAX_BYTES } from "../../base/limits.ts";
 import type { Method } from "../transport/peer_calls.ts";
-import { boolean, count, list, oneOf, optional, row, text } from "../../base/msgpack_codec.ts";
+import {
+  boolean,
+  count,
+  type Decoded,
+  list,
+  oneOf,
+  optional,
+  row,
+  text,
+} from "../../base/msgpack_codec.ts";
 import {
   BUCKETS_MAX,
   type DifferencesPage,
@@ -15,25 +24,6 @@ import { ENTRY, type Entry, ENTRY_NAME, HASH_BYTES, type Version } from "./entry
 import type { Receipt } from "./replicated_map.ts";
 
 const MAPS_MAX = 64;
-
-/** The digest of one map. */
-export interface MapDigest {
-  readonly name: string;
-  readonly digest: string;
-}
-
-/** An entry for the receiver, and for the members after it by name, up to `last`. */
-export interface Push {
-  readonly entry: Entry;
-  /** Absent if the receiver forwards nothing. */
-  readonly last?: string;
-}
-
-/** One key of one map. */
-export interface KeyOfMap {
-  readonly name: string;
-  readonly key: string;
-}
 
 const HASH = text({ max: 2 * HASH_BYTES });
 const VERSION_LIST = list(
@@ -55,10 +45,14 @@ export const CURRENCY: Method<boolean, Currency> = {
   response: oneOf(["current", "ready", "waiting"]),
 };
 
+/** The digest of one map. */
+export type MapDigest = Decoded<typeof MAP_DIGEST>;
+const MAP_DIGEST = row({ name: ENTRY_NAME, digest: HASH });
+
 /** Compares digests; the response names the maps that the receiver has too and that differ. */
 export const COMPARE: Method<readonly MapDigest[], readonly string[]> = {
   name: "replica.compare",
-  request: list(row<MapDigest>({ name: ENTRY_NAME, digest: HASH }), MAPS_MAX),
+  request: list(MAP_DIGEST, MAPS_MAX),
   response: list(ENTRY_NAME, MAPS_MAX),
 };
 
@@ -84,11 +78,15 @@ export const DIFFERENCES: Method<DifferencesRequest, DifferencesPage> = {
   }),
 };
 
+/** One key of one map. */
+export type KeyOfMap = Decoded<typeof KEY_OF_MAP>;
+const KEY_OF_MAP = row({ name: ENTRY_NAME, key: ENTRY_NAME });
+
 /** Fetches the newest version of a key. */
 export const FETCH: Method<KeyOfMap, Entry | undefined> = {
   name: "replica.fetch",
   needsTrust: "response",
-  request: row<KeyOfMap>({ name: ENTRY_NAME, key: ENTRY_NAME }),
+  request: KEY_OF_MAP,
   response: optional(ENTRY),
 };
 
@@ -108,11 +106,19 @@ export const PUSH_RECEIPT: Method<KeyOfMap & Version, Receipt> = {
   }),
 };
 
+/** An entry for the receiver, and for the members after it by name, up to `last`. */
+export type Push = Decoded<typeof PUSH_REQUEST>;
+const PUSH_REQUEST = row({
+  entry: ENTRY,
+  /** Absent if the receiver forwards nothing. */
+  last: optional(ENTRY_NAME),
+});
+
 /** Pushes an entry; the response says whether the receiver holds it, and so forwards it. */
 export const PUSH: Method<Push, boolean> = {
   name: "replica.push",
   needsTrust: "request",
   runsLate: true,
-  request: row<Push>({ entry: ENTRY, last: optional(ENTRY_NAME) }),
+  request: PUSH_REQUEST,
   response: boolean,
 };

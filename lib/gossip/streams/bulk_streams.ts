@@ -10,7 +10,7 @@ import { Buffer } from "node:buffer";
 import { createCipheriv, createDecipheriv } from "node:crypto";
 import { StreamError } from "../../base/errors.ts";
 import { freeBytes } from "../../base/free_bytes.ts";
-import { bytes, type Codec, optional, row } from "../../base/msgpack_codec.ts";
+import { bytes, type Codec, type Decoded, optional, row } from "../../base/msgpack_codec.ts";
 import type { ByteStream, Random, Timers } from "../../base/platform/runtime.ts";
 import type { Method, PeerCalls } from "../transport/peer_calls.ts";
 
@@ -33,19 +33,17 @@ const WRITE_BYTES = 64 * 1024;
 /** One read takes up to this many bytes, or a frame that is longer: a read costs more than a small frame. */
 const READ_BYTES = 128 * 1024;
 
-/** The right to one connection. */
-export interface BulkGrant {
-  readonly ticket: Uint8Array;
-  readonly key: Uint8Array;
-}
-
 /** A kind of stream. The response is absent if the member is busy or refuses. */
 export type BulkMethod<Request> = Method<Request, BulkGrant | undefined>;
 
-const GRANT = optional(row<BulkGrant>({
+/** The right to one connection. */
+export type BulkGrant = Decoded<typeof BULK_GRANT>;
+const BULK_GRANT = row({
   ticket: bytes({ min: TICKET_BYTES, max: TICKET_BYTES }),
   key: bytes({ min: KEY_BYTES, max: KEY_BYTES }),
-}));
+});
+
+const GRANT = optional(BULK_GRANT);
 
 /** Defines a kind of stream. */
 export function defineBulkMethod<Request>(

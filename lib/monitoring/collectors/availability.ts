@@ -4,7 +4,7 @@
  * @module
  */
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
-import { count, list, row, text } from "../../base/msgpack_codec.ts";
+import { count, type Decoded, list, row, text } from "../../base/msgpack_codec.ts";
 import { askEach } from "../../gossip/transport/parallel_calls.ts";
 import { askThroughDelegates } from "../../gossip/transport/delegated_calls.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
@@ -38,10 +38,8 @@ export interface BarsRequest extends Steps {
 }
 
 /** The answer. Most checks have the same bar, so each row is an index into the list of distinct bars. */
-export interface Bars {
-  readonly bars: readonly Bar[];
-  readonly rows: readonly number[];
-}
+export type Bars = Decoded<typeof BARS_RESPONSE>;
+const BARS_RESPONSE = row({ bars: list(BAR), rows: list(count()) });
 
 /** Reads the availability of a member. */
 export const BARS: Method<BarsRequest, Bars> = {
@@ -53,7 +51,7 @@ export const BARS: Method<BarsRequest, Bars> = {
     schedules: list(SCHEDULE_NAME),
     checks: list(text({ max: CHECK_NAME_MAX_BYTES }), AVAILABILITY_CHECKS_MAX),
   }),
-  response: row<Bars>({ bars: list(BAR), rows: list(count()) }),
+  response: BARS_RESPONSE,
 };
 
 /**

@@ -3,7 +3,7 @@
  * run, so without a record of earlier sessions such a daemon would never be overdue.
  * @module
  */
-import { count, encodeMessage, row, tryDecode } from "../../base/msgpack_codec.ts";
+import { count, type Decoded, encodeMessage, row, tryDecode } from "../../base/msgpack_codec.ts";
 import type { Records } from "../../base/platform/records.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
 
@@ -14,13 +14,12 @@ import type { Clock } from "../../base/platform/runtime.ts";
 const LOOP_SESSIONS = 2;
 
 /** The sessions in a row that have not finished a run of a schedule, the present one included. */
-interface Unfinished {
-  readonly sessions: number;
+type Unfinished = Decoded<typeof UNFINISHED>;
+const UNFINISHED = row({
+  sessions: count(),
   /** The start of the first of these sessions, in Unix milliseconds. */
-  readonly sinceMs: number;
-}
-
-const UNFINISHED = row<Unfinished>({ sessions: count(), sinceMs: count() });
+  sinceMs: count(),
+});
 
 /** Counts, for each schedule, the sessions that ended without a run and without an orderly stop. */
 export class CrashLoops {

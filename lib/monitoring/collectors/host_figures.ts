@@ -4,7 +4,7 @@
  * @module
  */
 import { ignoreHostError } from "../../base/errors.ts";
-import { count, optional, record } from "../../base/msgpack_codec.ts";
+import { count, type Decoded, optional, record } from "../../base/msgpack_codec.ts";
 import { askEach } from "../../gossip/transport/parallel_calls.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import { parsePerformance } from "../../model/performance.ts";
@@ -16,25 +16,21 @@ import { TIME } from "./codec.ts";
 import { fleetMembers, type FleetPeers } from "./members.ts";
 
 /** What a member knows of its host. */
-export interface HostFigures {
-  readonly uptimeS?: number | undefined;
+export type HostFigures = Decoded<typeof FIGURES>;
+const FIGURES = record({
+  uptimeS: optional(count()),
   /** This field and the next come from the latest run of an `updates` check that counts them. */
-  readonly pendingUpdates?: number | undefined;
-  readonly securityUpdates?: number | undefined;
+  pendingUpdates: optional(count()),
+  securityUpdates: optional(count()),
   /** The start of the earlier of those runs. */
-  readonly updatesAtMs?: number | undefined;
-}
+  updatesAtMs: optional(TIME),
+});
 
 /** Reads the figures of a member. */
 export const HOST_FIGURES: Method<Record<never, never>, HostFigures> = {
   name: "fleet.host",
   request: record({}),
-  response: record<HostFigures>({
-    uptimeS: optional(count()),
-    pendingUpdates: optional(count()),
-    securityUpdates: optional(count()),
-    updatesAtMs: optional(TIME),
-  }),
+  response: FIGURES,
 };
 
 /** What `serveHostFigures` needs of its node. */

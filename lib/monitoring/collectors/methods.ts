@@ -6,15 +6,14 @@ import type { Method } from "../../gossip/transport/peer_calls.ts";
 import {
   boolean,
   bytes,
-  type Codec,
   count,
+  type Decoded,
   list,
   optional,
   row,
   text,
 } from "../../base/msgpack_codec.ts";
 import { MEMBER, SCHEDULE_NAME } from "../../model/schedule_codec.ts";
-import type { HistoryEvent, HistoryQuery, RunState } from "../../model/views/fleet_model.ts";
 import { EVENT, QUERY, RUN_STATE, TIME } from "./codec.ts";
 
 /** Maximum size of an encoded summary: 64 KiB, and a byte for each check of the largest schedules. */
@@ -34,68 +33,6 @@ export interface Publication {
   readonly summary: Uint8Array;
 }
 
-/** A publication as a collector passes it on. `validMs` is the remaining validity. */
-export interface Collected extends Publication {
-  readonly name: string;
-  readonly heardAtMs: number;
-  /** Set if the collector has it from before its own start, and so does not know its validity. */
-  readonly isRestored?: boolean | undefined;
-}
-
-/** A publication on its way through a member that reaches the collector. */
-export interface Relayed {
-  readonly collector: string;
-  /** The member whose summary it is. */
-  readonly member: string;
-  readonly publication: Publication;
-}
-
-/** How far a reader has read a collector. */
-export interface Cursor {
-  /** The session of the collector. If the collector has another session now, the reader gets everything. */
-  readonly session: string;
-  readonly revision: number;
-}
-
-/** The summaries that a collector has received after a cursor. */
-export interface CollectedPage {
-  readonly collected: readonly Collected[];
-  readonly cursor: Cursor;
-  readonly more: boolean;
-}
-
-/** Selects a page of the checks of a member. */
-export interface ChecksRequest {
-  /** Start at the first schedule whose name is not before this one. Default: the first schedule. */
-  readonly schedule?: string;
-  /** The number of its checks to skip. */
-  readonly skip: number;
-  /** Whether to leave out the checks that pass, and measured values. */
-  readonly findings?: boolean;
-}
-
-/** A run with some of its checks. */
-export interface ChecksPage {
-  readonly run?: RunState;
-  readonly next?: ChecksRequest;
-}
-
-/** Selects a page of the events that a member has recorded. */
-export interface EventsRequest {
-  readonly query: HistoryQuery;
-  /** Only events with a lower number. */
-  readonly before?: number;
-  /** Whether to include the changes that were made through other nodes: every node records them. */
-  readonly all?: boolean;
-}
-
-/** Events, the newest first. */
-export interface EventsPage {
-  readonly events: readonly HistoryEvent[];
-  /** `before` of the next page; absent on the last one. */
-  readonly next?: number;
-}
-
 const SESSION = text({ max: 128 });
 const PUBLICATION = {
   session: SESSION,
@@ -103,18 +40,34 @@ const PUBLICATION = {
   validMs: count(),
   summary: bytes({ max: SUMMARY_MAX_BYTES }),
 };
-const CURSOR = row<Cursor>({ session: SESSION, revision: count() });
-const CHECKS_REQUEST = row<ChecksRequest>({
+
+/** How far a reader has read a collector. */
+export type Cursor = Decoded<typeof CURSOR>;
+const CURSOR = row({
+  /** The session of the collector. If the collector has another session now, the reader gets everything. */
+  session: SESSION,
+  revision: count(),
+});
+
+/** Selects a page of the checks of a member. */
+export type ChecksRequest = Decoded<typeof CHECKS_REQUEST>;
+const CHECKS_REQUEST = row({
+  /** Start at the first schedule whose name is not before this one. Default: the first schedule. */
   schedule: optional(SCHEDULE_NAME),
+  /** The number of its checks to skip. */
   skip: count(),
+  /** Whether to leave out the checks that pass, and measured values. */
   findings: optional(boolean),
 });
 
+/** A publication as a collector passes it on. `validMs` is the remaining validity. */
+export type Collected = Decoded<typeof COLLECTED>;
 /** A collected summary, in a response and on a collector's disk. */
-export const COLLECTED: Codec<Collected> = row<Collected>({
+export const COLLECTED = row({
   name: MEMBER,
   heardAtMs: TIME,
   ...PUBLICATION,
+  /** Set if the collector has it from before its own start, and so does not know its validity. */
   isRestored: optional(boolean),
 });
 
@@ -127,32 +80,67 @@ export const PUBLISH: Method<Publication, boolean> = {
   response: boolean,
 };
 
+/** A publication on its way through a member that reaches the collector. */
+export type Relayed = Decoded<typeof RELAYED>;
+const RELAYED = row({
+  collector: MEMBER,
+  /** The member whose summary it is. */
+  member: MEMBER,
+  publication: PUBLISH.request,
+});
+
 /** Gives a summary to its collector, or to a member that passes it on. Answers whether it has arrived. */
 export const RELAY: Method<Relayed, boolean> = {
   name: "fleet.relay",
   hasPriority: true,
-  request: row<Relayed>({ collector: MEMBER, member: MEMBER, publication: PUBLISH.request }),
+  request: RELAYED,
   response: boolean,
 };
+
+/** The summaries that a collector has received after a cursor. */
+export type CollectedPage = Decoded<typeof COLLECTED_PAGE>;
+const COLLECTED_PAGE = row({ collected: list(COLLECTED), cursor: CURSOR, more: boolean });
 
 /** Reads a collector. */
 export const READ: Method<Cursor, CollectedPage> = {
   name: "fleet.read",
   hasPriority: true,
   request: CURSOR,
-  response: row<CollectedPage>({ collected: list(COLLECTED), cursor: CURSOR, more: boolean }),
+  response: COLLECTED_PAGE,
 };
+
+/** A run with some of its checks. */
+export type ChecksPage = Decoded<typeof CHECKS_PAGE>;
+const CHECKS_PAGE = row({ run: optional(RUN_STATE), next: optional(CHECKS_REQUEST) });
 
 /** Reads all checks of a member. */
 export const CHECKS: Method<ChecksRequest, ChecksPage> = {
   name: "fleet.checks",
   request: CHECKS_REQUEST,
-  response: row<ChecksPage>({ run: optional(RUN_STATE), next: optional(CHECKS_REQUEST) }),
+  response: CHECKS_PAGE,
 };
+
+/** Selects a page of the events that a member has recorded. */
+export type EventsRequest = Decoded<typeof EVENTS_REQUEST>;
+const EVENTS_REQUEST = row({
+  query: QUERY,
+  /** Only events with a lower number. */
+  before: optional(count()),
+  /** Whether to include the changes that were made through other nodes: every node records them. */
+  all: optional(boolean),
+});
+
+/** Events, the newest first. */
+export type EventsPage = Decoded<typeof EVENTS_PAGE>;
+const EVENTS_PAGE = row({
+  events: list(EVENT),
+  /** `before` of the next page; absent on the last one. */
+  next: optional(count()),
+});
 
 /** Reads the events that a member has recorded. */
 export const EVENTS: Method<EventsRequest, EventsPage> = {
   name: "fleet.events",
-  request: row<EventsRequest>({ query: QUERY, before: optional(count()), all: optional(boolean) }),
-  response: row<EventsPage>({ events: list(EVENT), next: optional(count()) }),
+  request: EVENTS_REQUEST,
+  response: EVENTS_PAGE,
 };

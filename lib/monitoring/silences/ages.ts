@@ -12,6 +12,7 @@ import { KEYS_MAX } from "../../gossip/replication/replicated_map.ts";
 import {
   boolean,
   count,
+  type Decoded,
   decodeMessage,
   encodeMessage,
   list,
@@ -27,29 +28,26 @@ const AGES_MAX = 3 * KEYS_MAX;
 /** The key of the record that has only the running time. */
 const RUNNING = "running";
 
-/** A lower bound of the time since a silence was added. */
-export interface Age {
-  readonly id: string;
-  readonly ageMs: number;
-  readonly isExact: boolean;
-  /** The age at which the silence ended early, as an acknowledgement can. */
-  readonly endMs?: number | undefined;
-}
+const ID = text({ min: 1, max: 8 });
+const AGE_FIELDS = { id: ID, ageMs: count(), isExact: boolean };
 
 /** An age, measured when this node's total running time over all sessions was `atMs`. */
-interface Count extends Age {
-  readonly atMs: number;
-}
+type Count = Decoded<typeof COUNT>;
+const COUNT = row({ ...AGE_FIELDS, atMs: count(), endMs: optional(count()) });
 
-const ID = text({ min: 1, max: 8 });
-const AGE = { id: ID, ageMs: count(), isExact: boolean };
-const COUNT = row<Count>({ ...AGE, atMs: count(), endMs: optional(count()) });
+/** A lower bound of the time since a silence was added. */
+export type Age = Decoded<typeof AGE>;
+const AGE = row({
+  ...AGE_FIELDS,
+  /** The age at which the silence ended early, as an acknowledgement can. */
+  endMs: optional(count()),
+});
 
 /** Asks for the ages of silences; the response has those that the receiver knows. */
 export const AGES: Method<readonly string[], readonly Age[]> = {
   name: "silence.ages",
   request: list(ID, KEYS_MAX),
-  response: list(row<Age>({ ...AGE, endMs: optional(count()) }), KEYS_MAX),
+  response: list(AGE, KEYS_MAX),
 };
 
 /** The ages that one node knows. */

@@ -6,7 +6,13 @@
  */
 import { UsageError, WireError } from "../../base/errors.ts";
 import { SILENCE_MAX_MS } from "../../base/limits.ts";
-import { boolean, decodeMessage, encodeMessage, row } from "../../base/msgpack_codec.ts";
+import {
+  boolean,
+  type Decoded,
+  decodeMessage,
+  encodeMessage,
+  row,
+} from "../../base/msgpack_codec.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { mustCompile } from "../../model/target.ts";
@@ -25,11 +31,8 @@ const SILENCE_MAX_BYTES = 16 * 1024;
 const NAMES_MAX_BYTES = 14 * 1024;
 
 /** The value of an entry. */
-export interface StoredSilence extends Silence {
-  readonly removed: boolean;
-}
-
-const STORED = row<StoredSilence>({ removed: boolean, ...SILENCE_FIELDS });
+export type StoredSilence = Decoded<typeof STORED>;
+const STORED = row({ removed: boolean, ...SILENCE_FIELDS });
 
 /** A new id: 8 hexadecimal digits. */
 export function newSilenceId(random: Pick<Random, "bytes">): string {

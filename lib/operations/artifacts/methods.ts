@@ -2,22 +2,23 @@
  * The stream and the calls by which members get chunks from each other.
  * @module
  */
-import { boolean, count, row } from "../../base/msgpack_codec.ts";
+import { boolean, count, type Decoded, row } from "../../base/msgpack_codec.ts";
 import { type BulkMethod, defineBulkMethod } from "../../gossip/streams/bulk_streams.ts";
 import type { Method } from "../../gossip/transport/peer_calls.ts";
 import { CHUNK_DIGEST } from "../../model/artifact.ts";
 
 /** Opens a stream for the chunks of one artifact. */
-export interface ChunkStreamRequest {
-  readonly list: string;
+export type ChunkStreamRequest = Decoded<typeof CHUNK_STREAM_REQUEST>;
+const CHUNK_STREAM_REQUEST = row({
+  list: CHUNK_DIGEST,
   /** Whether the member should act as a relay: pull the chunks that it lacks, and pass them on. */
-  readonly relays: boolean;
-}
+  relays: boolean,
+});
 
 /** The caller sends the digests of chunks, each in a frame. Each gets an answer, in the same order. */
 export const PULL_CHUNKS: BulkMethod<ChunkStreamRequest> = defineBulkMethod(
   "content.pull",
-  row<ChunkStreamRequest>({ list: CHUNK_DIGEST, relays: boolean }),
+  CHUNK_STREAM_REQUEST,
 );
 
 /** The kinds of frames on that stream. */
@@ -38,15 +39,13 @@ export const CHUNK_FRAME = {
 export const ASKED_MAX = 32;
 
 /** A chunk of an artifact. */
-export interface ChunkOfArtifact {
-  readonly list: string;
-  readonly chunk: string;
-}
+export type ChunkOfArtifact = Decoded<typeof CHUNK_OF_ARTIFACT>;
+const CHUNK_OF_ARTIFACT = row({ list: CHUNK_DIGEST, chunk: CHUNK_DIGEST });
 
 /** Asks whether a member holds a chunk. */
 export const HOLDS_CHUNK: Method<ChunkOfArtifact, boolean> = {
   name: "content.holds",
-  request: row<ChunkOfArtifact>({ list: CHUNK_DIGEST, chunk: CHUNK_DIGEST }),
+  request: CHUNK_OF_ARTIFACT,
   response: boolean,
 };
 
@@ -61,15 +60,12 @@ export const HOLDS_ALL: Method<string, boolean> = {
 };
 
 /** The progress of the calling member's pull. */
-export interface PullProgress {
-  readonly list: string;
-  readonly bytes: number;
-  readonly neededBytes: number;
-}
+export type PullProgress = Decoded<typeof PULL_PROGRESS>;
+const PULL_PROGRESS = row({ list: CHUNK_DIGEST, bytes: count(), neededBytes: count() });
 
 /** Reports progress to the origin of an artifact, which uses it only for display. */
 export const TELL_PROGRESS: Method<PullProgress, boolean> = {
   name: "content.progress",
-  request: row<PullProgress>({ list: CHUNK_DIGEST, bytes: count(), neededBytes: count() }),
+  request: PULL_PROGRESS,
   response: boolean,
 };

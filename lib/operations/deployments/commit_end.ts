@@ -2,8 +2,7 @@
  * What a committed deployment has left unfinished, according to its client's final plan.
  * @module
  */
-import { type Codec, oneOf, record } from "../../base/msgpack_codec.ts";
-import type { DeploymentRemarkRecord } from "../../model/views/records/deployment_records.ts";
+import { type Decoded, oneOf, record } from "../../base/msgpack_codec.ts";
 import type {
   DeployedScheduleRecord,
   DeployRecord,
@@ -11,19 +10,13 @@ import type {
 import { DEPLOYMENT_REMARKS, groupRemarks, type MemberRemark } from "./recovery.ts";
 
 /** The findings of all schedules, as the record stores them. */
-export interface CommitEnd {
-  readonly result: DeployRecord["result"];
-  readonly failures: readonly DeploymentRemarkRecord[];
-  readonly leftOut: readonly DeploymentRemarkRecord[];
-  /** The changes that `gcheck rollback` could not roll back. */
-  readonly lasting: readonly DeploymentRemarkRecord[];
-}
-
+export type CommitEnd = Decoded<typeof COMMIT_END>;
 /** An end in a record. */
-export const COMMIT_END: Codec<CommitEnd> = record<CommitEnd>({
+export const COMMIT_END = record({
   result: oneOf(["deployed", "refused", "failed", "incomplete"]),
   failures: DEPLOYMENT_REMARKS,
   leftOut: DEPLOYMENT_REMARKS,
+  /** The changes that `gcheck rollback` could not roll back. */
   lasting: DEPLOYMENT_REMARKS,
 });
 

@@ -10,6 +10,7 @@ import {
   boolean,
   type Codec,
   count,
+  type Decoded,
   list,
   oneOf,
   optional,
@@ -18,16 +19,15 @@ import {
   text,
   trailing,
 } from "../../base/msgpack_codec.ts";
-import { AMOUNT, type Amount } from "../../model/amount.ts";
+import { AMOUNT } from "../../model/amount.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
-import { NAMED_VERSIONS, type NamedVersion } from "../../model/secret_versions.ts";
-import { AUTHOR, type Author } from "../../model/sender.ts";
+import { NAMED_VERSIONS } from "../../model/secret_versions.ts";
+import { AUTHOR } from "../../model/sender.ts";
 import { ENTRY_NAME } from "../../gossip/replication/entry.ts";
 import type { DeploymentStageRecord } from "../../model/views/records/deployment_records.ts";
 import { VARIABLE_CHANGES } from "../../model/views/variable_changes.ts";
-import type { VariableChangeRecord } from "../../model/views/records/plan_records.ts";
-import { COMMIT_END, type CommitEnd } from "./commit_end.ts";
-import { ROLLBACK_END, type RollbackEnd } from "./recovery.ts";
+import { COMMIT_END } from "./commit_end.ts";
+import { ROLLBACK_END } from "./recovery.ts";
 import { mayOutlastRollback, OPEN_FAILURE, type OpenFailure, spansStep } from "./open_failure.ts";
 
 /** The collection of the records, by id. */
@@ -39,175 +39,118 @@ export const VERSIONS_STORED = 10;
 /** Maximum size of a cause. */
 export const CAUSE_MAX_BYTES = 1_024;
 
-/** One schedule of the deployed file. */
-export interface DeploymentStep {
-  readonly schedule: string;
-  /** The counter of its entry when the deployment began; 0 without an entry. */
-  readonly counter: number;
-  /** The `digestVersion` before the deployment; absent for a new schedule. */
-  readonly from?: string | undefined;
-  /** The `digestVersion` after it; absent if the schedule is removed. */
-  readonly to?: string | undefined;
-  /** Whether the deployment writes a new version, or a removal. */
-  readonly isChanged: boolean;
-  /** The staged secrets that it uses. */
-  readonly secrets: readonly string[];
-  /** The keys of its stored versions before and after the deployment (`versions.ts`). */
-  readonly oldKey?: string | undefined;
-  readonly newKey?: string | undefined;
-  /** Its stages so far. Older records name only ten members of each. */
-  readonly stages?: readonly DeploymentStageRecord[] | undefined;
-  /** Its `-batch-size`, `-stage-delay` and `-canary-watch`, if they were given. Its rollback uses them too. */
-  readonly batchSizes?: readonly Amount[] | undefined;
-  readonly stageDelayMs?: number | undefined;
-  readonly canaryWatchMs?: number | undefined;
-  /** If a rollback restores a version with a later target: the key of that version with its own target. */
-  readonly restoredKey?: string | undefined;
-  /** If it has taken over a stage whose members have no baseline: the checks that fail without that stage. */
-  readonly oldFailures?: readonly string[] | undefined;
-  /** The first of the checks that it adds or changes. A retry is recognized by them. Absent in older records. */
-  readonly changedChecks?: readonly string[] | undefined;
-  /** The number of members in its target at the start, for people. Absent in older records. */
-  readonly targeted?: number | undefined;
-  /** The first of the variables that it changes, for people. */
-  readonly variables?: readonly VariableChangeRecord[] | undefined;
-}
-
-/** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */
-export interface Observers {
-  readonly schedule: string;
-  readonly nodes: readonly string[];
-}
-
-/** An abort that withdraws each of its schedules from each of its members, because the others keep a fix or an unfinished version. */
-export interface PartialAbort {
-  readonly schedules: readonly string[];
-  readonly nodes: readonly string[];
-}
-
-/** One run of `gcheck deploy`. */
-export interface Deployment {
-  readonly id: string;
-  /** Orders deployments without a clock: one more than the highest number that its client has seen. */
-  readonly number: number;
-  readonly author: Author;
-  /** The deployed file. */
-  readonly source: string;
-  /** Its git commit. */
-  readonly commit?: string | undefined;
-  /** Whether it restores stored versions. */
-  readonly isRollback?: boolean | undefined;
-  /** When it was committed or aborted. */
-  readonly endedAtMs?: number | undefined;
-  /** In the order of the file. */
-  readonly steps: readonly DeploymentStep[];
-  /** The staged versions of secrets. */
-  readonly secrets: readonly NamedVersion[];
-  /** Those of them that an unfinished deployment has given to all members, so that they lock out none. */
-  readonly settledSecrets?: readonly string[] | undefined;
-  readonly observers: readonly Observers[];
-  /** The values of `-ignore`. */
-  readonly ignored: readonly string[];
-  /** The schedules of the same file that are not deployed now. Their failures count too. */
-  readonly siblings?: readonly string[] | undefined;
-  /** Whether failures in schedules outside the file count. */
-  readonly judgesAll: boolean;
-  /** The abandoned deployments whose stages and baselines it has taken over. */
-  readonly continues: readonly string[];
-  /** Whether their versions work, so that a failure returns to them. Absent in older records. */
-  readonly mayReturn?: boolean | undefined;
-  /** Whether it has stopped after such a return, and not to keep a fix. Absent in older records. */
-  readonly hasReturned?: boolean | undefined;
-  /** The index of the first step that has not passed yet. */
-  readonly turn: number;
-  /** Absent in older records. */
-  readonly open?: readonly OpenFailure[] | undefined;
-  /** As `hasPartialOutage` has found at its start. Absent in older records. */
-  readonly hasOutage?: boolean | undefined;
-  /** `continued`: a later deployment has taken over all its stages. */
-  readonly state: "running" | "committed" | "aborted" | "continued";
-  /** Why it was aborted. Publish it through `toPublicCause`. */
-  readonly cause?: string | undefined;
-  /** Says that no cause of it quotes a service. Absent in older records, which may quote one. */
-  readonly hasPlainCause?: boolean | undefined;
-  /** The schedules that the abort has withdrawn, or has prevented from being sent. */
-  readonly rolledBack: readonly string[];
-  readonly partialAbort?: PartialAbort | undefined;
-  /** The first members whose failures have caused the abort. They roll back before the others. */
-  readonly failing?: readonly string[] | undefined;
-  /** The last lines of the service that has caused the abort. Only for `admin`. */
-  readonly log?: readonly string[] | undefined;
-  /** The error of that service or of its `validate`, as in `CheckResult`. */
-  readonly errorLine?: string | undefined;
-  /** Present once the members have rolled back those schedules. */
-  readonly rollbackEnd?: RollbackEnd | undefined;
-  /** When a later deploy has found that the failures of `rollbackEnd` have ended. Absent in older records. */
-  readonly recoveredAtMs?: number | undefined;
-  /** Whether it has ended before any change, because another client had begun. Its command then starts over. */
-  readonly hasGivenWay?: boolean | undefined;
-  /** Present if it was committed, and has left something unfinished. */
-  readonly commitEnd?: CommitEnd | undefined;
-}
-
 /** A stage in a record and in replies. */
 export const STAGE: Codec<DeploymentStageRecord> = row<DeploymentStageRecord>({
   count: count(),
   nodes: list(MEMBER),
 });
 
+/** One schedule of the deployed file. */
+export type DeploymentStep = Decoded<typeof DEPLOYMENT_STEP>;
+const DEPLOYMENT_STEP = row({
+  schedule: SCHEDULE_NAME,
+  /** The counter of its entry when the deployment began; 0 without an entry. */
+  counter: count(),
+  /** The `digestVersion` before the deployment; absent for a new schedule. */
+  from: optional(TOKEN),
+  /** The `digestVersion` after it; absent if the schedule is removed. */
+  to: optional(TOKEN),
+  /** Whether the deployment writes a new version, or a removal. */
+  isChanged: boolean,
+  /** The staged secrets that it uses. */
+  secrets: list(TOKEN),
+  /** The keys of its stored versions before and after the deployment (`versions.ts`). */
+  oldKey: optional(ENTRY_NAME),
+  newKey: optional(ENTRY_NAME),
+  /** Its stages so far. Older records name only ten members of each. */
+  stages: optional(list(STAGE)),
+  /** Its `-batch-size`, `-stage-delay` and `-canary-watch`, if they were given. Its rollback uses them too. */
+  batchSizes: optional(list(AMOUNT)),
+  stageDelayMs: optional(count()),
+  /** If a rollback restores a version with a later target: the key of that version with its own target. */
+  restoredKey: optional(ENTRY_NAME),
+  /** If it has taken over a stage whose members have no baseline: the checks that fail without that stage. */
+  oldFailures: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
+  /** The first of the checks that it adds or changes. A retry is recognized by them. Absent in older records. */
+  changedChecks: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
+  /** The number of members in its target at the start, for people. Absent in older records. */
+  targeted: trailing(count()),
+  canaryWatchMs: trailing(count()),
+  /** The first of the variables that it changes, for people. */
+  variables: trailing(VARIABLE_CHANGES),
+});
+
+/** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */
+export type Observers = Decoded<typeof OBSERVERS>;
+const OBSERVERS = row({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) });
+
+/** An abort that withdraws each of its schedules from each of its members, because the others keep a fix or an unfinished version. */
+export type PartialAbort = Decoded<typeof PARTIAL_ABORT>;
+const PARTIAL_ABORT = row({ schedules: list(SCHEDULE_NAME), nodes: list(MEMBER) });
+
+/** One run of `gcheck deploy`. */
+export type Deployment = Decoded<typeof DEPLOYMENT>;
 /** A deployment in an entry and in replies. A map, so that fields can be added. */
-export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
+export const DEPLOYMENT = record({
   id: TOKEN,
+  /** Orders deployments without a clock: one more than the highest number that its client has seen. */
   number: count(),
   author: AUTHOR,
+  /** The git commit of `source`. */
   commit: optional(TOKEN),
+  /** Whether it restores stored versions. */
   isRollback: optional(boolean),
+  /** When it was committed or aborted. */
   endedAtMs: optional(count(8.64e15)),
+  /** The deployed file. */
   source: text({ max: PATH_MAX_BYTES }),
-  steps: list(row<DeploymentStep>({
-    schedule: SCHEDULE_NAME,
-    counter: count(),
-    from: optional(TOKEN),
-    to: optional(TOKEN),
-    isChanged: boolean,
-    secrets: list(TOKEN),
-    oldKey: optional(ENTRY_NAME),
-    newKey: optional(ENTRY_NAME),
-    stages: optional(list(STAGE)),
-    batchSizes: optional(list(AMOUNT)),
-    stageDelayMs: optional(count()),
-    restoredKey: optional(ENTRY_NAME),
-    oldFailures: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
-    changedChecks: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
-    targeted: trailing(count()),
-    canaryWatchMs: trailing(count()),
-    variables: trailing(VARIABLE_CHANGES),
-  })),
+  /** In the order of the file. */
+  steps: list(DEPLOYMENT_STEP),
+  /** The staged versions of secrets. */
   secrets: NAMED_VERSIONS,
-  observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),
+  observers: list(OBSERVERS),
+  /** The values of `-ignore`. */
   ignored: list(text({ max: 2 * CHECK_NAME_MAX_BYTES })),
+  /** The schedules of the same file that are not deployed now. Their failures count too. */
   siblings: optional(list(SCHEDULE_NAME)),
+  /** Whether failures in schedules outside the file count. */
   judgesAll: boolean,
+  /** The abandoned deployments whose stages and baselines it has taken over. */
   continues: list(TOKEN),
+  /** The index of the first step that has not passed yet. */
   turn: count(),
+  /** `continued`: a later deployment has taken over all its stages. */
   state: oneOf(["running", "committed", "aborted", "continued"]),
+  /** Why it was aborted. Publish it through `toPublicCause`. */
   cause: optional(text({ max: CAUSE_MAX_BYTES })),
+  /** The schedules that the abort has withdrawn, or has prevented from being sent. */
   rolledBack: list(SCHEDULE_NAME),
+  /** The last lines of the service that has caused the abort. Only for `admin`. */
   log: optional(list(text({ max: CAUSE_MAX_BYTES }))),
+  /** The error of that service or of its `validate`, as in `CheckResult`. */
   errorLine: optional(text({ max: CAUSE_MAX_BYTES })),
+  /** Present once the members have rolled back those schedules. */
   rollbackEnd: optional(ROLLBACK_END),
+  /** Present if it was committed, and has left something unfinished. */
   commitEnd: optional(COMMIT_END),
+  /** The first members whose failures have caused the abort. They roll back before the others. */
   failing: optional(list(MEMBER)),
+  /** Absent in older records. */
   open: optional(list(OPEN_FAILURE)),
-  partialAbort: optional(
-    row<PartialAbort>({ schedules: list(SCHEDULE_NAME), nodes: list(MEMBER) }),
-  ),
+  partialAbort: optional(PARTIAL_ABORT),
+  /** As `hasPartialOutage` has found at its start. Absent in older records. */
   hasOutage: optional(boolean),
+  /** Says that no cause of it quotes a service. Absent in older records, which may quote one. */
   hasPlainCause: optional(boolean),
+  /** When a later deploy has found that the failures of `rollbackEnd` have ended. Absent in older records. */
   recoveredAtMs: optional(count(8.64e15)),
+  /** Whether it has ended before any change, because another client had begun. Its command then starts over. */
   hasGivenWay: optional(boolean),
+  /** Whether the versions of `continues` work, so that a failure returns to them. Absent in older records. */
   mayReturn: optional(boolean),
+  /** Whether it has stopped after such a return, and not to keep a fix. Absent in older records. */
   hasReturned: optional(boolean),
+  /** Those `secrets` that an unfinished deployment has given to all members, so that they lock out none. */
   settledSecrets: optional(list(TOKEN)),
 });
 

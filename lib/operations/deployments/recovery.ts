@@ -3,7 +3,15 @@
  * @module
  */
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
-import { type Codec, count, list, optional, record, text } from "../../base/msgpack_codec.ts";
+import {
+  type Codec,
+  count,
+  type Decoded,
+  list,
+  optional,
+  record,
+  text,
+} from "../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { MEMBER, SCHEDULE_NAME } from "../../model/schedule_codec.ts";
 import type { DeploymentRemarkRecord } from "../../model/views/records/deployment_records.ts";
@@ -24,13 +32,6 @@ export interface Recovery {
   readonly lasting: readonly StageFailureRecord[];
 }
 
-/** The recoveries of all schedules, as the record stores them. */
-export interface RollbackEnd {
-  readonly atMs: number;
-  readonly failures: readonly DeploymentRemarkRecord[];
-  readonly lasting: readonly DeploymentRemarkRecord[];
-}
-
 /** Remarks in a record and in replies. */
 export const DEPLOYMENT_REMARKS: Codec<readonly DeploymentRemarkRecord[]> = list(
   record<DeploymentRemarkRecord>({
@@ -42,8 +43,10 @@ export const DEPLOYMENT_REMARKS: Codec<readonly DeploymentRemarkRecord[]> = list
   }),
 );
 
+/** The recoveries of all schedules, as the record stores them. */
+export type RollbackEnd = Decoded<typeof ROLLBACK_END>;
 /** An end in a record and in a note. */
-export const ROLLBACK_END: Codec<RollbackEnd> = record<RollbackEnd>({
+export const ROLLBACK_END = record({
   atMs: count(8.64e15),
   failures: DEPLOYMENT_REMARKS,
   lasting: DEPLOYMENT_REMARKS,

@@ -12,6 +12,7 @@
 import {
   boolean,
   count,
+  type Decoded,
   encodeMessage,
   list,
   optional,
@@ -53,20 +54,11 @@ const ORPHAN_MS = 3_600_000;
 /** A renewal that seems younger than this by the wall clock is timed from its arrival. */
 const SKEW_MS = 5 * 60_000;
 
-interface DeploymentNote {
+type DeploymentNote = Decoded<typeof NOTE>;
+const NOTE = row({
   /** A Unix time, by the writer's clock. */
-  readonly atMs: number;
-  /** Whether the client of a lease, or the upkeep of a member, has ended. */
-  readonly isReleased?: boolean | undefined;
-  readonly cause?: string | undefined;
-  readonly rolledBack?: readonly string[] | undefined;
-  readonly rollbackEnd?: RollbackEnd | undefined;
-  readonly failing?: readonly string[] | undefined;
-  readonly hasReturned?: boolean | undefined;
-}
-
-const NOTE = row<DeploymentNote>({
   atMs: count(),
+  /** Whether the client of a lease, or the upkeep of a member, has ended. */
   isReleased: optional(boolean),
   cause: optional(text({ max: CAUSE_MAX_BYTES })),
   rolledBack: optional(list(SCHEDULE_NAME)),
@@ -322,9 +314,9 @@ export class DeploymentStore {
       deployment.steps.every(({ schedule, to, isChanged }) =>
         to === undefined ||
         newer.filter((it) =>
-            isDeployed(it, schedule) &&
-            (!isChanged || it.steps[findStepIndex(it, schedule)]!.isChanged)
-          ).length >= (isChanged ? VERSIONS_STORED : 1)
+          isDeployed(it, schedule) &&
+          (!isChanged || it.steps[findStepIndex(it, schedule)]!.isChanged)
+        ).length >= (isChanged ? VERSIONS_STORED : 1)
       ));
   }
 }

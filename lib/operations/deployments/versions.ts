@@ -35,17 +35,11 @@ export const VERSIONS = "schedule_versions";
 /** How many other versions are stored, so that the diff of a failed deployment can be shown. */
 const FAILED_STORED = 3;
 
-interface StoredVersion {
+const STORED = row({
   /** Listed apart, so that a daemon need not decode the definition to keep them. */
-  readonly contents: readonly ArtifactName[];
-  readonly definition: Uint8Array;
-  /** Absent in older records, and if the version came from no file. */
-  readonly variables?: readonly VariableValue[] | undefined;
-}
-
-const STORED = row<StoredVersion>({
   contents: list(row<ArtifactName>({ list: text({ max: 128 }), size: count() })),
   definition: bytes({ max: VALUE_MAX_BYTES }),
+  /** Absent in older records, and if the version came from no file. */
   variables: trailing(VARIABLE_VALUES),
 });
 

@@ -4,7 +4,14 @@
  * @module
  */
 import { ignoreHostError } from "../../base/errors.ts";
-import { boolean, decodeMessage, encodeMessage, list, row } from "../../base/msgpack_codec.ts";
+import {
+  boolean,
+  type Decoded,
+  decodeMessage,
+  encodeMessage,
+  list,
+  row,
+} from "../../base/msgpack_codec.ts";
 import type { Host } from "../../base/platform/host.ts";
 import type { OpenRecords, Records } from "../../base/platform/records.ts";
 import type { Log, Timers } from "../../base/platform/runtime.ts";
@@ -28,19 +35,13 @@ export const BOOT_BLOCK: RepairBlock = {
   reason: `the machine is still booting; repairs wait for up to ${formatDuration(BOOT_WAIT_MS)}`,
 };
 
-interface BootState {
-  readonly id: string;
-  readonly isFinished: boolean;
-  /** Whether the node has run in an earlier boot. */
-  readonly isReboot: boolean;
-  /** The schedules whose last run is from an earlier boot. */
-  readonly notRun: readonly string[];
-}
-
-const STATE = row<BootState>({
+type BootState = Decoded<typeof STATE>;
+const STATE = row({
   id: TOKEN,
   isFinished: boolean,
+  /** Whether the node has run in an earlier boot. */
   isReboot: boolean,
+  /** The schedules whose last run is from an earlier boot. */
   notRun: list(SCHEDULE_NAME),
 });
 

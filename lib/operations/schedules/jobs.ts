@@ -8,7 +8,15 @@
  * without a run. All times are by the wall clock, because the time in which the machine is down must count.
  * @module
  */
-import { count, encodeMessage, optional, row, text, tryDecode } from "../../base/msgpack_codec.ts";
+import {
+  count,
+  type Decoded,
+  encodeMessage,
+  optional,
+  row,
+  text,
+  tryDecode,
+} from "../../base/msgpack_codec.ts";
 import { weightOf } from "../../base/rendezvous.ts";
 import { type Check, type CheckResult, isFailure, isSettled } from "../../model/check.ts";
 import { findWaiting } from "../../model/change_groups.ts";
@@ -23,19 +31,13 @@ export const START_GRACE_MS: number = 2 * 60_000;
 /** A deadline is extended by at least this much, to limit the number of writes. */
 const STEP_MS = 60_000;
 
-interface JobState {
+type JobState = Decoded<typeof JOB_STATE>;
+const JOB_STATE = row({
   /** A key that changes whenever the times of the runs change. */
-  readonly times: string;
-  /** The scheduled times after this Unix time still need a run. */
-  readonly sinceMs: number;
-  /** Present while a run is open. */
-  readonly deadlineMs?: number;
-  readonly openedMs?: number;
-}
-
-const JOB_STATE = row<JobState>({
   times: text({ max: 4096 }),
+  /** The scheduled times after this Unix time still need a run. */
   sinceMs: count(),
+  /** Present while a run is open. */
   deadlineMs: optional(count()),
   openedMs: optional(count()),
 });

@@ -21,8 +21,8 @@ import type { Amount } from "../../model/amount.ts";
 import type { Method } from "../../gossip/transport/peer_calls.ts";
 import {
   boolean,
-  type Codec,
   count,
+  type Decoded,
   list,
   optional,
   row,
@@ -40,43 +40,6 @@ export const WAITING_MAX = 3;
 /** Maximum duration of a lease; timers cannot wait much longer. */
 export const LEASE_MAX_MS: number = 20 * 24 * 3_600_000;
 
-/** Asks for a lease, or extends the lease with this id. */
-export interface LeaseRequest {
-  readonly schedule: string;
-  /** The hash of the definition. A voter with another version or epoch refuses. */
-  readonly version: string;
-  readonly epoch: string;
-  /** A random id, which is not used again after its release. */
-  readonly id: string;
-  /** The index of the slot, from 0; absent without `maxRepairing`. */
-  readonly slot?: number;
-  readonly durationMs: number;
-  /** The id of the roster whose votes are counted. */
-  readonly roster?: string;
-}
-
-/** A voter's answer. */
-export interface LeaseResponse {
-  /** Whether the lease is durable at the voter. */
-  readonly granted: boolean;
-  /** The slots of other leases. */
-  readonly taken: readonly number[];
-  /** The members whose repairs have failed in this epoch, or whose leases have expired. */
-  readonly failed: readonly string[];
-  /** The members in `failed` that have reported their failure. */
-  readonly reported?: readonly string[];
-  /** The holders of other leases that have not expired. */
-  readonly holders?: readonly string[];
-  /** Whether the voter refuses because the voters are changing, or it knows another roster. */
-  readonly changing?: boolean;
-  /** Why the voter could not store the lease. */
-  readonly problem?: string;
-  /** The holders of expired leases that keep their slots. */
-  readonly late?: readonly string[];
-  /** True if the holder has already released this lease. */
-  readonly isReleased?: boolean | undefined;
-}
-
 /** Ends a lease. */
 export interface LeaseRelease {
   readonly schedule: string;
@@ -86,45 +49,54 @@ export interface LeaseRelease {
   readonly failed: boolean;
 }
 
-/** A voter's answer to a release. */
-export interface ReleaseResponse {
-  /** The members that have reported a failed repair in the epoch. */
-  readonly failed: readonly string[];
-  /** Whether the voter may have handed the lease over to new voters that the holder does not know yet. */
-  readonly changing: boolean;
-  /** The members that have waited longest for a slot. */
-  readonly waiting?: readonly string[] | undefined;
-}
-
 const RELEASE_FIELDS = { schedule: SCHEDULE_NAME, epoch: TOKEN, id: TOKEN, failed: boolean };
 const FAILED = list(MEMBER, SCHEDULE_COUNT_MAX);
 
+/** Asks for a lease, or extends the lease with this id. */
+export type LeaseRequest = Decoded<typeof LEASE_REQUEST>;
 /** A request for a lease, in a call and on a voter's disk. */
-export const LEASE_REQUEST: Codec<LeaseRequest> = row<LeaseRequest>({
+export const LEASE_REQUEST = row({
   schedule: SCHEDULE_NAME,
+  /** The hash of the definition. A voter with another version or epoch refuses. */
   version: TOKEN,
   epoch: TOKEN,
+  /** A random id, which is not used again after its release. */
   id: TOKEN,
+  /** The index of the slot, from 0; absent without `maxRepairing`. */
   slot: optional(count(SLOTS_MAX)),
   durationMs: count(LEASE_MAX_MS),
+  /** The id of the roster whose votes are counted. */
   roster: optional(TOKEN),
+});
+
+/** A voter's answer. */
+export type LeaseResponse = Decoded<typeof LEASE_RESPONSE>;
+const LEASE_RESPONSE = row({
+  /** Whether the lease is durable at the voter. */
+  granted: boolean,
+  /** The slots of other leases. */
+  taken: list(count(SLOTS_MAX), SLOTS_MAX),
+  /** The members whose repairs have failed in this epoch, or whose leases have expired. */
+  failed: FAILED,
+  /** The members in `failed` that have reported their failure. */
+  reported: optional(FAILED),
+  /** The holders of other leases that have not expired. */
+  holders: optional(FAILED),
+  /** Whether the voter refuses because the voters are changing, or it knows another roster. */
+  changing: optional(boolean),
+  /** Why the voter could not store the lease. */
+  problem: optional(text({ max: REASON_MAX_BYTES })),
+  /** The holders of expired leases that keep their slots. */
+  late: optional(FAILED),
+  /** True if the holder has already released this lease. */
+  isReleased: trailing(boolean),
 });
 
 /** Asks a voter for a lease. */
 export const LEASE: Method<LeaseRequest, LeaseResponse> = {
   name: "repair.lease",
   request: LEASE_REQUEST,
-  response: row<LeaseResponse>({
-    granted: boolean,
-    taken: list(count(SLOTS_MAX), SLOTS_MAX),
-    failed: FAILED,
-    reported: optional(FAILED),
-    holders: optional(FAILED),
-    changing: optional(boolean),
-    problem: optional(text({ max: REASON_MAX_BYTES })),
-    late: optional(FAILED),
-    isReleased: trailing(boolean),
-  }),
+  response: LEASE_RESPONSE,
 };
 
 /** Asks the holder of an expired lease whether it still has the lease with this id. */
@@ -148,17 +120,24 @@ export const SLOT_FREED: Method<string, boolean> = {
   response: boolean,
 };
 
+/** A voter's answer to a release. */
+export type ReleaseResponse = Decoded<typeof RELEASE_RESPONSE>;
+const RELEASE_RESPONSE = row({
+  /** The members that have reported a failed repair in the epoch. */
+  failed: FAILED,
+  /** Whether the voter may have handed the lease over to new voters that the holder does not know yet. */
+  changing: boolean,
+  /** The members that have waited longest for a slot. */
+  waiting: trailing(list(MEMBER, WAITING_MAX)),
+});
+
 /** Ends a lease. `roster` is the id of the newest roster that the holder knows. */
 export const END: Method<LeaseRelease & { readonly roster?: string | undefined }, ReleaseResponse> =
   {
     name: "repair.end",
     runsLate: true,
     request: row({ ...RELEASE_FIELDS, roster: optional(TOKEN) }),
-    response: row<ReleaseResponse>({
-      failed: FAILED,
-      changing: boolean,
-      waiting: trailing(list(MEMBER, WAITING_MAX)),
-    }),
+    response: RELEASE_RESPONSE,
   };
 
 /**

@@ -3,7 +3,14 @@
  * Jobs have their own rule (`jobs.ts`). All times are by the wall clock, and durable.
  * @module
  */
-import { count, encodeMessage, row, text, tryDecode } from "../../base/msgpack_codec.ts";
+import {
+  count,
+  type Decoded,
+  encodeMessage,
+  row,
+  text,
+  tryDecode,
+} from "../../base/msgpack_codec.ts";
 import { weightOf } from "../../base/rendezvous.ts";
 import type { OpenRecords, Records } from "../../base/platform/records.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
@@ -14,14 +21,13 @@ import { describeTimes, START_GRACE_MS } from "./jobs.ts";
 /** A missed run does not matter if the next one comes within this time. */
 const NEXT_SOON_MS = 3_600_000;
 
-interface CronState {
+type CronState = Decoded<typeof CRON_STATE>;
+const CRON_STATE = row({
   /** As `describeTimes` returns it. */
-  readonly times: string;
+  times: text({ max: 4096 }),
   /** The times of the schedule after this Unix time still need a run. */
-  readonly sinceMs: number;
-}
-
-const CRON_STATE = row<CronState>({ times: text({ max: 4096 }), sinceMs: count() });
+  sinceMs: count(),
+});
 
 export interface MissedRunsOptions {
   /** The name of this node. */

@@ -12,6 +12,7 @@ import { createHash } from "node:crypto";
 import {
   type Codec,
   count,
+  type Decoded,
   encodeMessage,
   list,
   optional,
@@ -26,13 +27,6 @@ import type { Catalog, Schedule } from "./catalog.ts";
 import { MEMBER, TOKEN, VOTERS_MAX } from "../../model/schedule_codec.ts";
 
 const ROSTERS = "schedule_arbiters";
-
-/** One voter in a roster. */
-export interface Seat {
-  readonly name: string;
-  /** The id of the member's state; absent in generation 0, and if the member has not answered yet. */
-  readonly stateId?: string | undefined;
-}
 
 /** One generation of the voters of a schedule. */
 export interface Roster {
@@ -55,9 +49,17 @@ export interface VoterCandidate {
   readonly ephemeral?: boolean | undefined;
 }
 
+/** One voter in a roster. */
+export type Seat = Decoded<typeof SEAT>;
+const SEAT = row({
+  name: MEMBER,
+  /** The id of the member's state; absent in generation 0, and if the member has not answered yet. */
+  stateId: optional(TOKEN),
+});
+
 /** The encoding of the seats of a roster. */
 export const SEATS: Codec<readonly Seat[]> = list(
-  row<Seat>({ name: MEMBER, stateId: optional(TOKEN) }),
+  SEAT,
   VOTERS_MAX,
 );
 

@@ -2,25 +2,25 @@
  * The request of `schedule run` with flags. It is an entry in a separate map under the schedule's name.
  * @module
  */
-import { boolean, count, decodeMessage, encodeMessage } from "../../base/msgpack_codec.ts";
-import { TARGET, type Target } from "../../model/target.ts";
+import {
+  boolean,
+  count,
+  type Decoded,
+  decodeMessage,
+  encodeMessage,
+} from "../../base/msgpack_codec.ts";
+import { TARGET } from "../../model/target.ts";
 import { exactRow } from "../../model/schedule_codec.ts";
 
 /** The collection of the requests. */
 export const RUN_REQUESTS = "schedule_runs";
 
 /** What an operator asks of one run. */
-export interface RunRequest {
+export type RunRequest = Decoded<typeof RUN_REQUEST>;
+const RUN_REQUEST = exactRow({
   /** In Unix milliseconds by the operator's clock. */
-  readonly atMs: number;
-  /** The members that run the schedule, if it applies to them. */
-  readonly target: Target;
-  readonly endsBackOff: boolean;
-  readonly skipsRepairs: boolean;
-}
-
-const RUN_REQUEST = exactRow<RunRequest>({
   atMs: count(),
+  /** The members that run the schedule, if it applies to them. */
   target: TARGET,
   endsBackOff: boolean,
   skipsRepairs: boolean,

@@ -11,6 +11,7 @@ import {
   bytes,
   type Codec,
   count,
+  type Decoded,
   decodeMessage,
   encodeMessage,
   list,
@@ -35,28 +36,6 @@ import { pack, PACKED_MAX_BYTES, unpack, UNPACKED_MAX_BYTES } from "./packing.ts
 export interface AssignedVersion {
   readonly definition: Definition;
   readonly nodes: readonly string[];
-}
-
-/** A version of an unfinished deployment, and the members that keep it until their turn. */
-export interface KeptVersion extends AssignedVersion {
-  /** The members that had it before their turn. They return to it if the new version fails. Absent in older records. */
-  readonly former?: readonly string[] | undefined;
-  /** The members that need it, because the present version fails there. By default, all of `nodes`. */
-  readonly fixed?: readonly string[] | undefined;
-}
-
-/** A new version, and the members that run it. */
-export interface StagedVersion extends AssignedVersion {
-  /** The id of the deployment that the stage belongs to. Its members can then roll back their changes. */
-  readonly deployment?: string | undefined;
-  /** Whether it replaces a version that has failed. Those failures then do not block its members' repairs. */
-  readonly isFix?: boolean | undefined;
-  /** The earlier versions that some of `nodes` still run. */
-  readonly kept?: readonly KeptVersion[] | undefined;
-  /** The members that have got this very version from another deployment, and keep it if this one fails. */
-  readonly adopted?: readonly string[] | undefined;
-  /** The members that have rolled back, to a kept version or to the present one. */
-  readonly returned?: readonly string[] | undefined;
 }
 
 /** The value of an entry in `DEFINITIONS`. It has `present`, `stage` or both. */
@@ -87,22 +66,38 @@ interface Extension extends Omit<DefinitionVersions, "present"> {
 
 const ENCODED = bytes({ max: UNPACKED_MAX_BYTES });
 const NESTED = mapped(ENCODED, { read: decodeDefinition, write: encodeDefinition });
+
+/** A version of an unfinished deployment, and the members that keep it until their turn. */
+export type KeptVersion = Decoded<typeof KEPT_VERSION>;
+const KEPT_VERSION = row({
+  definition: NESTED,
+  nodes: list(MEMBER),
+  /** The members that had it before their turn. They return to it if the new version fails. Absent in older records. */
+  former: trailing(list(MEMBER)),
+  /** The members that need it, because the present version fails there. By default, all of `nodes`. */
+  fixed: trailing(list(MEMBER)),
+});
+
+/** A new version, and the members that run it. */
+export type StagedVersion = Decoded<typeof STAGED_VERSION>;
+const STAGED_VERSION = row({
+  definition: NESTED,
+  nodes: list(MEMBER),
+  /** The id of the deployment that the stage belongs to. Its members can then roll back their changes. */
+  deployment: optional(TOKEN),
+  /** Whether it replaces a version that has failed. Those failures then do not block its members' repairs. */
+  isFix: trailing(boolean),
+  /** The earlier versions that some of `nodes` still run. */
+  kept: trailing(list(KEPT_VERSION)),
+  /** The members that have got this very version from another deployment, and keep it if this one fails. */
+  adopted: trailing(list(MEMBER)),
+  /** The members that have rolled back, to a kept version or to the present one. */
+  returned: trailing(list(MEMBER)),
+});
+
 const EXTENSION = optional(row<Extension>({
   previous: optional(ENCODED),
-  stage: optional(row<StagedVersion>({
-    definition: NESTED,
-    nodes: list(MEMBER),
-    deployment: optional(TOKEN),
-    isFix: trailing(boolean),
-    kept: trailing(list(row<KeptVersion>({
-      definition: NESTED,
-      nodes: list(MEMBER),
-      former: trailing(list(MEMBER)),
-      fixed: trailing(list(MEMBER)),
-    }))),
-    adopted: trailing(list(MEMBER)),
-    returned: trailing(list(MEMBER)),
-  })),
+  stage: optional(STAGED_VERSION),
   isRollback: optional(boolean),
   isFirst: optional(boolean),
   hasStagedBrakes: optional(boolean),

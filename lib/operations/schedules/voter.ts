@@ -22,7 +22,13 @@
 import { REASON_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
-import { boolean, decodeMessage, encodeMessage, row } from "../../base/msgpack_codec.ts";
+import {
+  boolean,
+  type Decoded,
+  decodeMessage,
+  encodeMessage,
+  row,
+} from "../../base/msgpack_codec.ts";
 import type { OpenRecords, Records } from "../../base/platform/records.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import {
@@ -67,13 +73,6 @@ const REVIEW_MS = 15_000;
 /** How long a request for a lease waits for the holders that may lend their slots. */
 const LEND_MS = 1_000;
 
-interface GrantedLease {
-  readonly request: LeaseRequest;
-  readonly holder: string;
-  /** An expired lease counts as a failed repair until it is released: its holder may be down. */
-  readonly expired: boolean;
-}
-
 interface HeldLease extends GrantedLease {
   readonly key: string;
   /** The monotonic time at which the lease was last stored or restored. */
@@ -83,18 +82,16 @@ interface HeldLease extends GrantedLease {
   isDisowned?: boolean;
 }
 
-interface Failure {
-  readonly schedule: string;
-  readonly epoch: string;
-  readonly member: string;
-}
-
-const STORED_LEASE = row<GrantedLease>({
+type GrantedLease = Decoded<typeof STORED_LEASE>;
+const STORED_LEASE = row({
   request: LEASE_REQUEST,
   holder: MEMBER,
+  /** An expired lease counts as a failed repair until it is released: its holder may be down. */
   expired: boolean,
 });
-const FAILURE = row<Failure>({ schedule: SCHEDULE_NAME, epoch: TOKEN, member: MEMBER });
+
+type Failure = Decoded<typeof FAILURE>;
+const FAILURE = row({ schedule: SCHEDULE_NAME, epoch: TOKEN, member: MEMBER });
 
 export interface VoterOptions {
   readonly catalog: Pick<Catalog, "get" | "haltIfFailed" | "isRecovering">;

@@ -6,8 +6,8 @@
 import { SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
 import {
   boolean,
-  type Codec,
   count,
+  type Decoded,
   type Fields,
   list,
   optional,
@@ -17,7 +17,7 @@ import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { Schedule } from "./catalog.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
 import { LEASE_MAX_MS, type LeaseRequest, LEASES_MAX, SLOTS_MAX } from "./lease_calls.ts";
-import { quorumSize, type Roster, type Seat, SEATS } from "./rosters.ts";
+import { quorumSize, type Roster, SEATS } from "./rosters.ts";
 
 /**
  * The version, epoch and roster of a schedule as the caller knows them. If any of them differs at the callee,
@@ -37,36 +37,6 @@ export interface LeaseTableEntry
   readonly overdue: boolean;
 }
 
-/** A voter's leases and reported failures for one schedule. */
-export interface LeaseTable {
-  readonly leases: readonly LeaseTableEntry[];
-  /** The members that have reported a failed repair in this epoch. */
-  readonly failed: readonly string[];
-}
-
-/** Seats that are proposed as the next roster. */
-export interface Proposal {
-  readonly ballot: number;
-  readonly seats: readonly Seat[];
-}
-
-/** Asks a voter to grant no more leases, and to accept no proposal with a lower ballot. */
-export interface SealRequest extends CallScope {
-  readonly ballot: number;
-  /** A random id. Of two attempts with the same ballot, a voter follows only the first. */
-  readonly attempt: string;
-}
-
-/** A voter's answer to a `SealRequest`. */
-export interface SealResponse {
-  /** The highest ballot that the voter has seen. */
-  readonly ballot: number;
-  /** The voter's lease table; present if the seal with the caller's ballot is durable. */
-  readonly table?: LeaseTable | undefined;
-  /** The last proposal that the voter has accepted. */
-  readonly accepted?: Proposal | undefined;
-}
-
 const SCOPE: Fields<CallScope> = {
   schedule: SCHEDULE_NAME,
   version: TOKEN,
@@ -74,7 +44,9 @@ const SCOPE: Fields<CallScope> = {
   roster: TOKEN,
 };
 
-const LEASE_TABLE = row<LeaseTable>({
+/** A voter's leases and reported failures for one schedule. */
+export type LeaseTable = Decoded<typeof LEASE_TABLE>;
+const LEASE_TABLE = row({
   leases: list(
     row<LeaseTableEntry>({
       holder: MEMBER,
@@ -87,11 +59,14 @@ const LEASE_TABLE = row<LeaseTable>({
     }),
     LEASES_MAX,
   ),
+  /** The members that have reported a failed repair in this epoch. */
   failed: list(MEMBER, SCHEDULE_COUNT_MAX),
 });
 
+/** Seats that are proposed as the next roster. */
+export type Proposal = Decoded<typeof PROPOSAL>;
 /** A proposal, in a call and on a voter's disk. */
-export const PROPOSAL: Codec<Proposal> = row<Proposal>({ ballot: count(), seats: SEATS });
+export const PROPOSAL = row({ ballot: count(), seats: SEATS });
 
 /** Reads the lease table of a voter. */
 export const INSPECT: Method<CallScope, LeaseTable | undefined> = {
@@ -118,17 +93,31 @@ export const FIND_RELEASED: Method<
   response: optional(row({ released: LEASE_NAMES, failed: list(MEMBER, SCHEDULE_COUNT_MAX) })),
 };
 
+/** Asks a voter to grant no more leases, and to accept no proposal with a lower ballot. */
+export type SealRequest = Decoded<typeof SEAL_REQUEST>;
+const SEAL_REQUEST = row({
+  ...SCOPE,
+  ballot: count(),
+  /** A random id. Of two attempts with the same ballot, a voter follows only the first. */
+  attempt: TOKEN,
+});
+
+/** A voter's answer to a `SealRequest`. */
+export type SealResponse = Decoded<typeof SEAL_RESPONSE>;
+const SEAL_RESPONSE = row({
+  /** The highest ballot that the voter has seen. */
+  ballot: count(),
+  /** The voter's lease table; present if the seal with the caller's ballot is durable. */
+  table: optional(LEASE_TABLE),
+  /** The last proposal that the voter has accepted. */
+  accepted: optional(PROPOSAL),
+});
+
 /** Seals a voter: the first phase of Paxos. */
 export const SEAL: Method<SealRequest, SealResponse | undefined> = {
   name: "arbiters.seal",
-  request: row<SealRequest>({ ...SCOPE, ballot: count(), attempt: TOKEN }),
-  response: optional(
-    row<SealResponse>({
-      ballot: count(),
-      table: optional(LEASE_TABLE),
-      accepted: optional(PROPOSAL),
-    }),
-  ),
+  request: SEAL_REQUEST,
+  response: optional(SEAL_RESPONSE),
 };
 
 /**

@@ -17,6 +17,7 @@ import {
   bytes,
   type Codec,
   count,
+  type Decoded,
   encodeMessage,
   oneOf,
   optional,
@@ -27,8 +28,8 @@ import {
 } from "../../base/msgpack_codec.ts";
 import { isBinarySecret, SECRET_MAX_BYTES } from "../../base/secret_text.ts";
 import { type Entry, ENTRY_NAME } from "../../gossip/replication/entry.ts";
-import { NAMED_VERSIONS, type NamedVersion } from "../../model/secret_versions.ts";
-import { TARGET, type Target } from "../../model/target.ts";
+import { NAMED_VERSIONS } from "../../model/secret_versions.ts";
+import { TARGET } from "../../model/target.ts";
 import { memoize } from "../../base/memoize.ts";
 
 /** The collection of secrets. */
@@ -44,27 +45,6 @@ export const SECRET_NAME_RULE = "up to 64 letters, digits, _, . and -, without .
 
 /** A domain separator, so that the signature of a comparison is not valid for anything else. */
 const COMPARISON_CONTEXT = "gossipcheck secret comparison 1";
-
-/** The value of an entry. */
-export interface SecretDefinition {
-  readonly target: Target;
-  /** As `commitTo` makes it. */
-  readonly commitment: Uint8Array;
-  /** The argument of the `gcheck apply` that has set it; absent after `gcheck secret set`. */
-  readonly fleetFile?: string | undefined;
-  /** The version of the current value, if it differs from the counter of the entry. */
-  readonly version?: number | undefined;
-  /** The commitment to the value that `secret rollback` restores. */
-  readonly previous?: Uint8Array | undefined;
-  /**
-   * The commitment to a staged value. A schedule uses that value only if it names this entry's counter as the
-   * version of the secret.
-   */
-  readonly staged?: Uint8Array | undefined;
-  /** The other secrets and the schedules that one command has sent with the current value. */
-  readonly withSecrets?: readonly NamedVersion[] | undefined;
-  readonly withSchedules?: readonly NamedVersion[] | undefined;
-}
 
 /** A secret's value with the key of its commitment. */
 export interface SaltedValue {
@@ -86,13 +66,24 @@ export type SignedComparison = Pick<Entry, "content" | "signature">;
 
 const DIGEST = bytes({ min: SALT_BYTES, max: SALT_BYTES });
 
-const DEFINITION = row<SecretDefinition>({
+/** The value of an entry. */
+export type SecretDefinition = Decoded<typeof DEFINITION>;
+const DEFINITION = row({
   target: TARGET,
+  /** As `commitTo` makes it. */
   commitment: DIGEST,
+  /** The argument of the `gcheck apply` that has set it; absent after `gcheck secret set`. */
   fleetFile: optional(text({ max: PATH_MAX_BYTES })),
+  /** The version of the current value, if it differs from the counter of the entry. */
   version: optional(count()),
+  /** The commitment to the value that `secret rollback` restores. */
   previous: optional(DIGEST),
+  /**
+   * The commitment to a staged value. A schedule uses that value only if it names this entry's counter as the
+   * version of the secret.
+   */
   staged: optional(DIGEST),
+  /** The other secrets and the schedules that one command has sent with the current value. */
   withSecrets: optional(NAMED_VERSIONS),
   withSchedules: optional(NAMED_VERSIONS),
 });

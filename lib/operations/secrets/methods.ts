@@ -3,7 +3,16 @@
  * @module
  */
 import { REASON_MAX_BYTES } from "../../base/limits.ts";
-import { boolean, count, list, oneOf, optional, row, text } from "../../base/msgpack_codec.ts";
+import {
+  boolean,
+  count,
+  type Decoded,
+  list,
+  oneOf,
+  optional,
+  row,
+  text,
+} from "../../base/msgpack_codec.ts";
 import { ENTRY_NAME, HASH_BYTES, type Version } from "../../gossip/replication/entry.ts";
 import type { Method } from "../../gossip/transport/peer_calls.ts";
 import {
@@ -31,28 +40,6 @@ const STATES = [
   "replaced",
 ] as const;
 
-/** A member's answer about one version of a secret. */
-export interface Holding {
-  readonly state: typeof STATES[number];
-  /** The version of the value that it has. */
-  readonly version?: number | undefined;
-  readonly reason?: string | undefined;
-  /** For `outside`: when it will delete the value, in Unix milliseconds. */
-  readonly untilMs?: number | undefined;
-  /** Whether the member is in the target, but its checks use a file in its `-secrets-dir` instead. */
-  readonly hasOwnFile?: boolean | undefined;
-  /** Whether the member has deleted a value, but cannot remove its file. */
-  readonly isUndeleted?: boolean | undefined;
-  /**
-   * When the member last received or lost a version, by its own clock. Absent if that was before its start.
-   */
-  readonly changedAtMs?: number | undefined;
-  /** Whether it has the value that a rollback would restore. */
-  readonly hasPrevious?: boolean | undefined;
-  /** The origin of a concurrent version that this one has replaced here. */
-  readonly lostOrigin?: string | undefined;
-}
-
 const VERSION = row<Version>({
   key: ENTRY_NAME,
   removals: count(),
@@ -60,15 +47,26 @@ const VERSION = row<Version>({
   hash: text({ max: 2 * HASH_BYTES }),
 });
 
-const HOLDING = row<Holding>({
+/** A member's answer about one version of a secret. */
+export type Holding = Decoded<typeof HOLDING>;
+const HOLDING = row({
   state: oneOf(STATES),
+  /** The version of the value that it has. */
   version: optional(count()),
   reason: optional(text({ max: REASON_MAX_BYTES })),
+  /** For `outside`: when it will delete the value, in Unix milliseconds. */
   untilMs: optional(count(8.64e15)),
+  /** Whether the member is in the target, but its checks use a file in its `-secrets-dir` instead. */
   hasOwnFile: optional(boolean),
+  /** Whether the member has deleted a value, but cannot remove its file. */
   isUndeleted: optional(boolean),
+  /**
+   * When the member last received or lost a version, by its own clock. Absent if that was before its start.
+   */
   changedAtMs: optional(count(8.64e15)),
+  /** Whether it has the value that a rollback would restore. */
   hasPrevious: optional(boolean),
+  /** The origin of a concurrent version that this one has replaced here. */
   lostOrigin: optional(ENTRY_NAME),
 });
 

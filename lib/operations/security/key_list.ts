@@ -15,6 +15,7 @@ import {
   bytes,
   type Codec,
   count,
+  type Decoded,
   encodeMessage,
   list,
   mapped,
@@ -37,22 +38,6 @@ import { PUBLIC_KEY_BYTES } from "./signing.ts";
 export const KEY_LISTS = "key_lists";
 /** Maximum keys of a list. */
 export const LISTED_KEYS_MAX = 200;
-
-/** Members that gain keys only if they already trust all of `keys`. */
-export interface GainCondition {
-  readonly members: readonly string[];
-  readonly keys: readonly Uint8Array[];
-  /** The time of the list that first had it. It no longer counts on a member that has taken that list. */
-  readonly atMs: number;
-}
-
-/** The place of a list among the others. */
-export interface ListChain {
-  /** The ids of the lists that its signer has seen. */
-  readonly replaces: readonly string[];
-  /** The removed keys that never come back. */
-  readonly stolen: readonly Uint8Array[];
-}
 
 /** What an operator signs. */
 export interface KeyList {
@@ -87,6 +72,24 @@ const NAME = text({ min: 1, max: NAME_MAX_BYTES });
 /** The encoding of the id of a list. */
 export const LIST_ID = text({ max: 64 });
 
+/** Members that gain keys only if they already trust all of `keys`. */
+export type GainCondition = Decoded<typeof GAIN_CONDITION>;
+const GAIN_CONDITION = row({
+  members: list(NAME),
+  keys: PUBLIC_KEYS,
+  /** The time of the list that first had it. It no longer counts on a member that has taken that list. */
+  atMs: count(),
+});
+
+/** The place of a list among the others. */
+export type ListChain = Decoded<typeof LIST_CHAIN>;
+const LIST_CHAIN = row({
+  /** The ids of the lists that its signer has seen. */
+  replaces: list(LIST_ID),
+  /** The removed keys that never come back. */
+  stolen: PUBLIC_KEYS,
+});
+
 /** The limited keys come last, where 0.13.0 does not read them: it would trust them without their limits. */
 const STORED = row<KeyList & { readonly limited?: readonly AllowedSigner[] | undefined }>({
   cluster: NAME,
@@ -98,9 +101,9 @@ const STORED = row<KeyList & { readonly limited?: readonly AllowedSigner[] | und
   ),
   removed: PUBLIC_KEYS,
   target: TARGET,
-  conditions: list(row<GainCondition>({ members: list(NAME), keys: PUBLIC_KEYS, atMs: count() })),
+  conditions: list(GAIN_CONDITION),
   isStolen: optional(boolean),
-  chain: trailing(row<ListChain>({ replaces: list(LIST_ID), stolen: PUBLIC_KEYS })),
+  chain: trailing(LIST_CHAIN),
   limited: trailing(list(
     row<AllowedSigner>({
       name: NAME,

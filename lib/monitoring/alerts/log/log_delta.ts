@@ -7,7 +7,7 @@
  * @module
  */
 import { memoize } from "../../../base/memoize.ts";
-import { type Codec, count, list, row } from "../../../base/msgpack_codec.ts";
+import { count, type Decoded, list, row } from "../../../base/msgpack_codec.ts";
 import { alertKey, hashIncident } from "../alert.ts";
 import { NOTIFICATION_LOG } from "./log_codec.ts";
 import { type AlertRecords, type NotificationLog, versionId } from "./notification_log.ts";
@@ -19,14 +19,10 @@ const CHECKSUM_MODULUS = 2 ** 48;
 const LARGE_ALERTS = 100;
 
 /** A log without some of its buckets. */
-export interface LogDelta {
-  /** Of the whole log, by bucket. An empty bucket has 0. */
-  readonly checksums: readonly number[];
-  readonly part: NotificationLog;
-}
-
+export type LogDelta = Decoded<typeof LOG_DELTA>;
 /** A delta of a notification log. */
-export const LOG_DELTA: Codec<LogDelta> = row<LogDelta>({
+export const LOG_DELTA = row({
+  /** Of the whole log, by bucket. An empty bucket has 0. */
   checksums: list(count(CHECKSUM_MODULUS), BUCKETS),
   part: NOTIFICATION_LOG,
 });

@@ -4,27 +4,23 @@
  * @module
  */
 import { WireError } from "../../../base/errors.ts";
-import { bytes, type Codec, count, list, optional, row } from "../../../base/msgpack_codec.ts";
+import { bytes, count, type Decoded, list, optional, row } from "../../../base/msgpack_codec.ts";
 
 const ID_BYTES = 6;
 /** Far more than a call or a replicated map carries. */
 const TABLE_MAX_BYTES = 16 * 1024 * 1024;
 
 /** All sets of a log. */
-export interface PackedSets {
-  readonly ids: Uint8Array;
-  readonly sets: readonly {
-    readonly bits?: Uint8Array | undefined;
-    /** The distance of each position from the one before. */
-    readonly gaps?: readonly number[] | undefined;
-  }[];
-}
-
+export type PackedSets = Decoded<typeof MEMBER_SETS>;
 /** All sets of a log. */
-export const MEMBER_SETS: Codec<PackedSets> = row<PackedSets>({
+export const MEMBER_SETS = row({
   ids: bytes({ max: TABLE_MAX_BYTES }),
   sets: list(
-    row({ bits: optional(bytes({ max: TABLE_MAX_BYTES })), gaps: optional(list(count())) }),
+    row({
+      bits: optional(bytes({ max: TABLE_MAX_BYTES })),
+      /** The distance of each position from the one before. */
+      gaps: optional(list(count())),
+    }),
   ),
 });
 

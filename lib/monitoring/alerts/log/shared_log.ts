@@ -6,7 +6,13 @@
  *   last writer's copy, so a node publishes again if its records are missing there.
  * @module
  */
-import { boolean, encodeMessage, optional, row } from "../../../base/msgpack_codec.ts";
+import {
+  boolean,
+  type Decoded,
+  encodeMessage,
+  optional,
+  row,
+} from "../../../base/msgpack_codec.ts";
 import { ENTRY_NAME } from "../../../gossip/replication/entry.ts";
 import type { ReplicatedMap } from "../../../gossip/replication/replicated_map.ts";
 import type { Method, PeerCalls } from "../../../gossip/transport/peer_calls.ts";
@@ -40,19 +46,21 @@ const SLOW = { waitMs: 4_000, timeoutMs: 10_000 };
 const DELTA_ATTEMPTS = 3;
 
 /** The caller's copy of a log. */
-export interface LogMessage {
-  readonly receiver: string;
-  readonly log: NotificationLog;
-}
+export type LogMessage = Decoded<typeof LOG_MESSAGE>;
+const LOG_MESSAGE = row({ receiver: ENTRY_NAME, log: NOTIFICATION_LOG });
 
 /** Merges the caller's copy into that of another sender, and answers with the result. */
 export const EXCHANGE_LOG: Method<LogMessage, NotificationLog> = {
   name: "notify.log",
   hasPriority: true,
   runsLate: true,
-  request: row<LogMessage>({ receiver: ENTRY_NAME, log: NOTIFICATION_LOG }),
+  request: LOG_MESSAGE,
   response: NOTIFICATION_LOG,
 };
+
+/** The other sender's copy. */
+export type DeltaAnswer = Decoded<typeof DELTA_ANSWER>;
+const DELTA_ANSWER = row({ isMerged: boolean, delta: LOG_DELTA });
 
 /** `EXCHANGE_LOG` by deltas. If the other sender cannot expand the caller's delta, it only answers. */
 export const EXCHANGE_DELTA: Method<
@@ -63,14 +71,8 @@ export const EXCHANGE_DELTA: Method<
   hasPriority: true,
   runsLate: true,
   request: row({ receiver: ENTRY_NAME, delta: LOG_DELTA }),
-  response: optional(row<DeltaAnswer>({ isMerged: boolean, delta: LOG_DELTA })),
+  response: optional(DELTA_ANSWER),
 };
-
-/** The other sender's copy. */
-export interface DeltaAnswer {
-  readonly isMerged: boolean;
-  readonly delta: LogDelta;
-}
 
 /** What a log needs of its node. */
 export interface LogHost extends Runtime {

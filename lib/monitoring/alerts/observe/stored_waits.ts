@@ -7,8 +7,8 @@
  * @module
  */
 import {
-  type Codec,
   count,
+  type Decoded,
   encodeMessage,
   list,
   row,
@@ -28,25 +28,22 @@ const CHECKPOINTS = { perWait: 40, minMs: 15_000 };
 const STORED_MAX = 1_000;
 
 /** A condition that must last for some time. */
-export interface TimedCondition {
-  readonly name: string;
-  readonly limitMs: number;
+export type TimedCondition = Decoded<typeof TIMED_CONDITION>;
+const TIMED_CONDITION = row({
+  name: text({ max: 1_024 }),
+  limitMs: count(),
   /** For how long it is known to have lasted. This counts only if it has no wait yet. */
-  readonly elapsedMs: number;
-}
+  elapsedMs: count(),
+});
 
 /** The waits of one kind at one moment. */
-export interface WaitsRecord {
-  /** In Unix milliseconds. */
-  readonly atMs: number;
-  readonly waits: readonly TimedCondition[];
-}
-
+export type WaitsRecord = Decoded<typeof WAITS_RECORD>;
 /** The encoding of a `WaitsRecord`. */
-export const WAITS_RECORD: Codec<WaitsRecord> = row<WaitsRecord>({
+export const WAITS_RECORD = row({
+  /** In Unix milliseconds. */
   atMs: count(),
   waits: list(
-    row<TimedCondition>({ name: text({ max: 1_024 }), limitMs: count(), elapsedMs: count() }),
+    TIMED_CONDITION,
     STORED_MAX,
   ),
 });

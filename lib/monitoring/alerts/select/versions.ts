@@ -8,6 +8,7 @@ import { NAME_MAX_BYTES } from "../../../base/limits.ts";
 import {
   boolean,
   count,
+  type Decoded,
   decodeMessage,
   encodeMessage,
   oneOf,
@@ -21,20 +22,14 @@ import type { Receiver } from "../receiver_settings.ts";
 import { type Match, MATCH_FIELDS } from "./match.ts";
 
 /** The settings that decide which notifications a receiver gets. An older sender publishes only the match. */
-export interface ReceiverVersion
-  extends
-    Match,
-    Partial<Pick<Receiver, "severity" | "perMember" | "repeatMs" | "summarizesDeploys">> {
-  /** The node that has published it. */
-  readonly node?: string;
-}
-
-const VERSION = record<ReceiverVersion>({
+export type ReceiverVersion = Decoded<typeof VERSION>;
+const VERSION = record({
   ...MATCH_FIELDS,
   severity: optional(oneOf(["warning", "critical"])),
   perMember: optional(count()),
   repeatMs: optional(count()),
   summarizesDeploys: optional(boolean),
+  /** The node that has published it. */
   node: optional(text({ min: 1, max: NAME_MAX_BYTES })),
 });
 

@@ -6,7 +6,7 @@
  */
 import { ENTRY_NAME } from "../../../gossip/replication/entry.ts";
 import type { Method, PeerCalls } from "../../../gossip/transport/peer_calls.ts";
-import { boolean, row } from "../../../base/msgpack_codec.ts";
+import { boolean, type Decoded, row } from "../../../base/msgpack_codec.ts";
 import type { Clock } from "../../../base/platform/runtime.ts";
 
 /** A turn ends after this time if its holder does not renew or return it. */
@@ -15,13 +15,12 @@ const TURN_MS = 15_000;
 export const RENEW_MS: number = TURN_MS / 3;
 
 /** A request for a turn, its release, or the response. */
-export interface TurnMessage {
-  readonly receiver: string;
+export type TurnMessage = Decoded<typeof MESSAGE>;
+const MESSAGE = row({
+  receiver: ENTRY_NAME,
   /** In a request, whether the caller wants the turn; in the answer, whether it has it. */
-  readonly holds: boolean;
-}
-
-const MESSAGE = row<TurnMessage>({ receiver: ENTRY_NAME, holds: boolean });
+  holds: boolean,
+});
 
 /** Takes, renews or returns a turn. */
 export const TURN: Method<TurnMessage, TurnMessage> = {

@@ -7,6 +7,7 @@ import {
   boolean,
   checked,
   count,
+  type Decoded,
   list,
   malformed,
   number,
@@ -43,57 +44,16 @@ export interface GraphSpan {
 /** Asks about one check. */
 export interface GraphedCheckSpan extends GraphedCheck, GraphSpan {}
 
-/** How near a check is to failing on a member. */
-export interface FailureMargin {
-  readonly hasValues: boolean;
-  /** As in `MeasuredCheck`. */
-  readonly isFull: boolean;
-  /** Of its last outcome; higher is worse. */
-  readonly severity: number;
-  /** The lowest `computeMargin` of its current values. */
-  readonly margin?: number | undefined;
-  /** Its first current value, which ranks the members of a check without thresholds. */
-  readonly latest?: number | undefined;
-  /** As in `MeasuredCheck`. */
-  readonly hasLongLabel?: boolean | undefined;
-}
-
-/** Asks for the values of a check, with the samples of those in `sampled`. */
-export interface ValuesRequest extends GraphedCheckSpan {
-  readonly sampled: readonly ValueName[];
-}
-
 /** What the definition of a check says about one of its values. */
 export interface ValueMeaning {
   readonly thresholds: readonly ValueThreshold[];
   readonly description?: string | undefined;
 }
 
-/** One value on one member. */
-export interface MemberValue extends ValueName, ValueMeaning {
-  /** Whether the last run has measured it. */
-  readonly isCurrent: boolean;
-  /** Empty unless they were asked for. */
-  readonly segments: readonly Segment[];
-}
-
 /** A `TimeMark` with ages in place of times. */
 export interface AgedMark extends Pick<TimeMark, "kind" | "schedule" | "count"> {
   readonly fromAgeMs: number;
   readonly toAgeMs: number;
-}
-
-/** The marks of the graphs of one check on one member. */
-export interface MemberMarks {
-  /** Whether the member keeps samples for more than 24 hours. */
-  readonly isStored: boolean;
-  readonly marks: readonly AgedMark[];
-}
-
-/** A check that has measured something on a member. */
-export interface MeasuringCheck extends GraphedCheck {
-  /** The number of its values. */
-  readonly values: number;
 }
 
 const CHECK = { schedule: SCHEDULE_NAME, check: text({ max: CHECK_NAME_MAX_BYTES }) };
@@ -116,64 +76,96 @@ const SEGMENT = checked(
   },
 );
 
+/** How near a check is to failing on a member. */
+export type FailureMargin = Decoded<typeof FAILURE_MARGIN>;
+const FAILURE_MARGIN = row({
+  hasValues: boolean,
+  /** As in `MeasuredCheck`. */
+  isFull: boolean,
+  /** Of its last outcome; higher is worse. */
+  severity: count(),
+  /** The lowest `computeMargin` of its current values. */
+  margin: optional(number),
+  /** Its first current value, which ranks the members of a check without thresholds. */
+  latest: optional(number),
+  /** As in `MeasuredCheck`. */
+  hasLongLabel: trailing(boolean),
+});
+
 /** Reads how near a member is to failing. All members of a schedule are asked, so the response is small. */
 export const MARGIN: Method<GraphedCheckSpan, FailureMargin> = {
   name: "fleet.margin",
   request: row<GraphedCheckSpan>({ ...CHECK, ...SPAN }),
-  response: row<FailureMargin>({
-    hasValues: boolean,
-    isFull: boolean,
-    severity: count(),
-    margin: optional(number),
-    latest: optional(number),
-    hasLongLabel: trailing(boolean),
-  }),
+  response: FAILURE_MARGIN,
 };
+
+/** Asks for the values of a check, with the samples of those in `sampled`. */
+export type ValuesRequest = Decoded<typeof VALUES_REQUEST>;
+const VALUES_REQUEST = row({
+  ...CHECK,
+  sampled: list(row<ValueName>(NAME), GRAPHS_PER_PAGE),
+  ...SPAN,
+});
+
+/** One value on one member. */
+export type MemberValue = Decoded<typeof MEMBER_VALUE>;
+const MEMBER_VALUE = row({
+  ...NAME,
+  /** Whether the last run has measured it. */
+  isCurrent: boolean,
+  thresholds: list(THRESHOLD, THRESHOLDS_MAX),
+  /** Empty unless they were asked for. */
+  segments: list(SEGMENT, LONG_SAMPLES_MAX),
+  description: trailing(text({ max: DESCRIPTION_MAX_BYTES })),
+});
 
 /** Reads the values of a check on a member. */
 export const VALUES: Method<ValuesRequest, readonly MemberValue[]> = {
   name: "fleet.values",
-  request: row<ValuesRequest>({
-    ...CHECK,
-    sampled: list(row<ValueName>(NAME), GRAPHS_PER_PAGE),
-    ...SPAN,
-  }),
+  request: VALUES_REQUEST,
   response: list(
-    row<MemberValue>({
-      ...NAME,
-      isCurrent: boolean,
-      thresholds: list(THRESHOLD, THRESHOLDS_MAX),
-      segments: list(SEGMENT, LONG_SAMPLES_MAX),
-      description: trailing(text({ max: DESCRIPTION_MAX_BYTES })),
-    }),
+    MEMBER_VALUE,
     VALUES_MAX,
   ),
 };
+
+/** The marks of the graphs of one check on one member. */
+export type MemberMarks = Decoded<typeof MEMBER_MARKS>;
+const MEMBER_MARKS = row({
+  /** Whether the member keeps samples for more than 24 hours. */
+  isStored: boolean,
+  marks: list(
+    row<AgedMark>({
+      kind: oneOf(MARK_KINDS),
+      fromAgeMs: AGE,
+      toAgeMs: AGE,
+      schedule: optional(SCHEDULE_NAME),
+      count: trailing(count()),
+    }),
+    MARK_KINDS.length * MARKS_MAX,
+  ),
+});
 
 /** Reads the marks of the graphs of a check on a member. */
 export const MARKS: Method<GraphedCheckSpan, MemberMarks> = {
   name: "fleet.marks",
   request: row<GraphedCheckSpan>({ ...CHECK, ...SPAN }),
-  response: row<MemberMarks>({
-    isStored: boolean,
-    marks: list(
-      row<AgedMark>({
-        kind: oneOf(MARK_KINDS),
-        fromAgeMs: AGE,
-        toAgeMs: AGE,
-        schedule: optional(SCHEDULE_NAME),
-        count: trailing(count()),
-      }),
-      MARK_KINDS.length * MARKS_MAX,
-    ),
-  }),
+  response: MEMBER_MARKS,
 };
+
+/** A check that has measured something on a member. */
+export type MeasuringCheck = Decoded<typeof MEASURING_CHECK>;
+const MEASURING_CHECK = row({
+  ...CHECK,
+  /** The number of its values. */
+  values: count(VALUES_MAX),
+});
 
 /** Lists the checks that have graphs on a member. */
 export const MEASURING: Method<GraphSpan, readonly MeasuringCheck[]> = {
   name: "fleet.measuring",
   request: row<GraphSpan>(SPAN),
-  response: list(row<MeasuringCheck>({ ...CHECK, values: count(VALUES_MAX) }), VALUES_MAX),
+  response: list(MEASURING_CHECK, VALUES_MAX),
 };
 
 /** What a member answers from. */

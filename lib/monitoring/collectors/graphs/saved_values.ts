@@ -5,8 +5,8 @@
 import { CHECK_NAME_MAX_BYTES } from "../../../base/limits.ts";
 import {
   bytes,
-  type Codec,
   count,
+  type Decoded,
   list,
   malformed,
   mapped,
@@ -29,38 +29,6 @@ const HEAD_BYTES = 8;
 const SAMPLE_BYTES = 13;
 /** Larger than any name or range that the store accepts, even if JSON escapes all its characters. */
 const TEXT_MAX_BYTES = 4_096;
-
-/** What has changed in a `ValueStore` since some time. */
-export interface SavedValues {
-  readonly clock: ClockState;
-  readonly bootId?: string | undefined;
-  /** The id of the next new value. */
-  readonly nextId: number;
-  readonly marks: readonly TimeMark[];
-  readonly droppedIds: readonly number[];
-  readonly checks: readonly SavedCheck[];
-}
-
-/** A check that has run. The fields are those of the store's entry. */
-export interface SavedCheck {
-  readonly schedule: string;
-  readonly check: string;
-  readonly severity: number;
-  readonly ranMs: number;
-  readonly run: number;
-  readonly measuringRun: number;
-  readonly failures: readonly TimeMark[];
-  readonly values: readonly SavedValue[];
-}
-
-/** A value that has new samples. */
-export interface SavedValue {
-  readonly id: number;
-  readonly key: string;
-  readonly ranges: string;
-  readonly run: number;
-  readonly samples: readonly Sample[];
-}
 
 /** Encodes samples, which are ordered by time. */
 export function packSamples(samples: readonly Sample[]): Uint8Array {
@@ -99,8 +67,33 @@ const MARKS = list(row<TimeMark>({
   count: trailing(count()),
 }));
 
+/** A check that has run. The fields are those of the store's entry. */
+export type SavedCheck = Decoded<typeof SAVED_CHECK>;
+const SAVED_CHECK = row({
+  schedule: SCHEDULE_NAME,
+  check: text({ max: CHECK_NAME_MAX_BYTES }),
+  severity: count(),
+  ranMs: number,
+  run: count(),
+  measuringRun: count(),
+  failures: MARKS,
+  /** A value that has new samples. */
+  values: list(row({
+    id: count(),
+    key: text({ max: TEXT_MAX_BYTES }),
+    ranges: text({ max: TEXT_MAX_BYTES }),
+    run: count(),
+    samples: mapped<readonly Sample[], Uint8Array>(bytes({ max: Infinity }), {
+      write: packSamples,
+      read: unpackSamples,
+    }),
+  })),
+});
+
+/** What has changed in a `ValueStore` since some time. */
+export type SavedValues = Decoded<typeof SAVED_VALUES>;
 /** One row of the log of changes. */
-export const SAVED_VALUES: Codec<SavedValues> = row<SavedValues>({
+export const SAVED_VALUES = row({
   clock: row<ClockState>({
     lastMs: number,
     skewMs: number,
@@ -110,26 +103,9 @@ export const SAVED_VALUES: Codec<SavedValues> = row<SavedValues>({
     ),
   }),
   bootId: optional(text({ max: TEXT_MAX_BYTES })),
+  /** The id of the next new value. */
   nextId: count(),
   marks: MARKS,
   droppedIds: list(count()),
-  checks: list(row<SavedCheck>({
-    schedule: SCHEDULE_NAME,
-    check: text({ max: CHECK_NAME_MAX_BYTES }),
-    severity: count(),
-    ranMs: number,
-    run: count(),
-    measuringRun: count(),
-    failures: MARKS,
-    values: list(row<SavedValue>({
-      id: count(),
-      key: text({ max: TEXT_MAX_BYTES }),
-      ranges: text({ max: TEXT_MAX_BYTES }),
-      run: count(),
-      samples: mapped<readonly Sample[], Uint8Array>(bytes({ max: Infinity }), {
-        write: packSamples,
-        read: unpackSamples,
-      }),
-    })),
-  })),
+  checks: list(SAVED_CHECK),
 });

@@ -9,6 +9,7 @@ import { CHECK_NAME_MAX_BYTES } from "../../../base/limits.ts";
 import {
   boolean,
   type Codec,
+  type Decoded,
   list,
   optional,
   row,
@@ -22,54 +23,42 @@ import type { Schedule } from "../../schedules/catalog.ts";
 import type { RunMemory } from "./recent_runs.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
 
-/** The baseline of one schedule. */
-export interface ScheduleBaseline {
-  readonly schedule: string;
-  /** False if it has only the checks that can see other hosts. */
-  readonly isWhole: boolean;
-  /** The checks that did not pass. */
-  readonly failing: readonly string[];
-  /** Those of them that no repair was going to fix. The others had only drifted. */
-  readonly lasting: readonly string[];
-  readonly flaky: readonly string[];
-  /** The checks that had a warning. Absent in older records. */
-  readonly warned?: readonly string[] | undefined;
-  /** Whether the checks with `severity: warning` have run too. */
-  readonly withWarnings?: boolean | undefined;
-  /** The checks that did not run, such as for their `only_if`. Absent in older records. */
-  readonly skipped?: readonly string[] | undefined;
-  /** Absent in older records. */
-  readonly fixed?: readonly FixedCheck[] | undefined;
-  /** Whether the deployment may have caused its failures, whose end then proves no fix. Absent in older records. */
-  readonly isLate?: boolean | undefined;
-}
-
-/** A lasting failure that has ended after a change. */
-export interface FixedCheck {
-  readonly check: string;
-  /** The schedule of that change. Absent once the check has failed again, since the pass was luck. */
-  readonly by?: string | undefined;
-}
-
 const NAMES = list(text({ max: CHECK_NAME_MAX_BYTES }));
 
-/** The stored baselines of one deployment. */
-export const BASELINES: Codec<readonly ScheduleBaseline[]> = list(row<ScheduleBaseline>({
+/** A lasting failure that has ended after a change. */
+const FIXED_CHECK = row({
+  check: text({ max: CHECK_NAME_MAX_BYTES }),
+  /** The schedule of that change. Absent once the check has failed again, since the pass was luck. */
+  by: optional(SCHEDULE_NAME),
+});
+
+/** The baseline of one schedule. */
+export type ScheduleBaseline = Decoded<typeof SCHEDULE_BASELINE>;
+const SCHEDULE_BASELINE = row({
   schedule: SCHEDULE_NAME,
+  /** False if it has only the checks that can see other hosts. */
   isWhole: boolean,
+  /** The checks that did not pass. */
   failing: NAMES,
+  /** Those of them that no repair was going to fix. The others had only drifted. */
   lasting: NAMES,
   flaky: NAMES,
+  /** The checks that had a warning. Absent in older records. */
   warned: optional(NAMES),
+  /** Whether the checks with `severity: warning` have run too. */
   withWarnings: optional(boolean),
+  /** The checks that did not run, such as for their `only_if`. Absent in older records. */
   skipped: optional(NAMES),
+  /** Absent in older records. */
   fixed: optional(
-    list(
-      row<FixedCheck>({ check: text({ max: CHECK_NAME_MAX_BYTES }), by: optional(SCHEDULE_NAME) }),
-    ),
+    list(FIXED_CHECK),
   ),
+  /** Whether the deployment may have caused its failures, whose end then proves no fix. Absent in older records. */
   isLate: trailing(boolean),
-}));
+});
+
+/** The stored baselines of one deployment. */
+export const BASELINES: Codec<readonly ScheduleBaseline[]> = list(SCHEDULE_BASELINE);
 
 /** The checks of a schedule that tell whether a deployment has broken something. */
 export function selectJudged(

@@ -6,6 +6,7 @@ import { HostError } from "../../../base/errors.ts";
 import {
   boolean,
   count,
+  type Decoded,
   encodeMessage,
   list,
   oneOf,
@@ -14,98 +15,72 @@ import {
   text,
   tryDecode,
 } from "../../../base/msgpack_codec.ts";
-import type { Check } from "../../../model/check.ts";
 import { CHECK } from "../../../model/check_codec.ts";
-import { RECORDED_SERVICES, type RecordedService } from "../../../checks/runner/change/states.ts";
+import { RECORDED_SERVICES } from "../../../checks/runner/change/states.ts";
 import type { Records } from "../../../base/platform/records.ts";
 import type { ChangedPaths } from "../../../base/platform/writer.ts";
 import type { ServicePorts } from "./staged_changes.ts";
 
+const TEXT = text({ max: 1024 * 1024 });
+
 /** The entries of a version that has replaced one of an unfinished deployment. They can be rolled back alone. */
-export interface RollbackLayer {
+export type RollbackLayer = Decoded<typeof ROLLBACK_LAYER>;
+const ROLLBACK_LAYER = record({
   /** The `digestVersion` of the version before it, and its own. */
-  readonly from: string;
-  readonly to: string;
+  from: TEXT,
+  to: TEXT,
   /** The index of its first entry. */
-  readonly first: number;
-}
+  first: count(),
+});
 
 /** The stage that a log belongs to, and the state of its rollback. */
-export interface RollbackHead {
-  readonly deployment: string;
+export type RollbackHead = Decoded<typeof HEAD>;
+const HEAD = record({
+  deployment: TEXT,
   /** The version number and the `digestVersion` of the old version; absent for a new schedule. */
-  readonly baseNumber?: number | undefined;
-  readonly base?: string | undefined;
-  readonly listeners?: readonly ServicePorts[] | undefined;
-  /** The newest last. A rollback covers only that one, or all entries if there is none. Absent in older records. */
-  readonly layers?: readonly RollbackLayer[] | undefined;
+  baseNumber: optional(count()),
+  base: optional(TEXT),
+  listeners: optional(list(record<ServicePorts>({ unit: TEXT, ports: list(TEXT) }))),
   /**
    * - `restoring`: the stage is withdrawn, and the old files are not all back yet.
    * - `restored`: the member runs the old version, which ends the rollback.
    * - `ended`: only the retained files remain to be deleted.
    */
-  readonly state: "staged" | "restoring" | "restored" | "ended";
-}
+  state: oneOf(["staged", "restoring", "restored", "ended"]),
+  /** The newest last. A rollback covers only that one, or all entries if there is none. Absent in older records. */
+  layers: optional(list(ROLLBACK_LAYER)),
+});
 
 /** The repairs of one check. */
-export interface RollbackEntry {
+export type RollbackEntry = Decoded<typeof ENTRY>;
+const ENTRY = record({
   /** The id under which the writer retains the old files. */
-  readonly id: string;
-  readonly check: string;
-  /** As `hashCheck` and `hashSubject` return them. */
-  readonly hash: string;
-  readonly subject: string;
-  /** As `listSubjects` and `keepsAbsent` return them. */
-  readonly subjects: readonly string[];
-  readonly removes: boolean;
-  /** The file or folder that it manages. */
-  readonly path?: string | undefined;
-  readonly isFolder: boolean;
-  /** As in `StartingRepair`. */
-  readonly writes: string;
-  readonly lasting: string;
-  readonly changesUnits: boolean;
-  readonly recordedAtMs?: number | undefined;
-  readonly services: readonly RecordedService[];
-  /** Its action for people. */
-  readonly action?: string | undefined;
-  /** Whether that action has started with new files that the member may have restored at once. */
-  readonly hasActed?: boolean | undefined;
-  /** A check that always runs that action, if the action restarts or reloads something. */
-  readonly restart?: Check | undefined;
-  /** What differed when the rollback began. It is stored before any file is restored. */
-  readonly changed?: ChangedPaths | undefined;
-  /** Says where the files are that somebody had edited since. */
-  readonly edited?: string | undefined;
-}
-
-const TEXT = text({ max: 1024 * 1024 });
-const HEAD = record<RollbackHead>({
-  deployment: TEXT,
-  baseNumber: optional(count()),
-  base: optional(TEXT),
-  listeners: optional(list(record<ServicePorts>({ unit: TEXT, ports: list(TEXT) }))),
-  state: oneOf(["staged", "restoring", "restored", "ended"]),
-  layers: optional(list(record<RollbackLayer>({ from: TEXT, to: TEXT, first: count() }))),
-});
-const ENTRY = record<RollbackEntry>({
   id: TEXT,
   check: TEXT,
+  /** As `hashCheck` and `hashSubject` return them. */
   hash: TEXT,
   subject: TEXT,
+  /** As `listSubjects` and `keepsAbsent` return them. */
   subjects: list(TEXT),
   removes: boolean,
+  /** The file or folder that it manages. */
   path: optional(TEXT),
   isFolder: boolean,
+  /** As in `StartingRepair`. */
   writes: TEXT,
   lasting: TEXT,
   changesUnits: boolean,
   recordedAtMs: optional(count()),
   services: RECORDED_SERVICES,
+  /** Its action for people. */
   action: optional(TEXT),
+  /** Whether that action has started with new files that the member may have restored at once. */
   hasActed: optional(boolean),
+  /** A check that always runs that action, if the action restarts or reloads something. */
   restart: optional(CHECK),
+  /** What differed when the rollback began. It is stored before any file is restored. */
   changed: optional(record<ChangedPaths>({ replaced: list(TEXT), added: list(TEXT) })),
+  /** Says where the files are that somebody had edited since. */
   edited: optional(TEXT),
 });
 

@@ -4,19 +4,15 @@
  */
 import {
   boolean,
-  type Codec,
   count,
+  type Decoded,
   list,
   oneOf,
   optional,
   record,
   text,
 } from "../../../../base/msgpack_codec.ts";
-import {
-  WORKLOAD_KINDS,
-  WORKLOAD_STATES,
-  type WorkloadKind,
-} from "../../../../checks/probes/workloads/workload.ts";
+import { WORKLOAD_KINDS, WORKLOAD_STATES } from "../../../../checks/probes/workloads/workload.ts";
 import {
   type EarlierWorkload,
   WATCH_REASONS,
@@ -27,17 +23,6 @@ import type { FailureEvidence } from "../../cause.ts";
 /** The collection of the watches, by the name of their schedule. */
 export const WATCH_RECORDS = "deployments.watches";
 
-/** A change that has not ended. */
-export interface WatchedChange {
-  readonly before: readonly EarlierWorkload[];
-  /** The kinds that are missing in `before`, because their supervisor has not answered. */
-  readonly unread: readonly WorkloadKind[];
-  /** Whether another schedule has repaired meanwhile, and may have started something. */
-  readonly isShared: boolean;
-  /** The check of the last repair, until the workloads have been compared after it. */
-  readonly uncompared?: string | undefined;
-}
-
 /** A failure or a warning that the watch has seen. It stays, whatever its check says later. */
 export interface WatchFinding extends FailureEvidence {
   readonly check: string;
@@ -45,32 +30,6 @@ export interface WatchFinding extends FailureEvidence {
   readonly summary: string;
   /** The reason for `admin`, if that says more. */
   readonly details?: string | undefined;
-}
-
-/** A check whose only repair is its action, and that has run it with success in the change. */
-export interface PastAction {
-  readonly check: string;
-  /** Whether a process of the action was running afterwards, or may have been. */
-  readonly hasLeftProcess: boolean;
-}
-
-/** The watch over one version of a schedule. */
-export interface WatchRecord {
-  /** The id of the deployment that has begun it. */
-  readonly deployment: string;
-  /** The `digestVersion` of the version. */
-  readonly version: string;
-  /** The Unix time of the first repair; absent until then. */
-  readonly beganAtMs?: number | undefined;
-  /** Present from a repair until the run of the schedule has finished. No end is judged meanwhile. */
-  readonly change?: WatchedChange | undefined;
-  readonly workloads: readonly WatchedWorkload[];
-  readonly actions: readonly PastAction[];
-  /** Present once the version has passed: the checks that must need no repair from then on. */
-  readonly steady?: readonly string[] | undefined;
-  /** At most one of each for a check. */
-  readonly failures: readonly WatchFinding[];
-  readonly warnings: readonly WatchFinding[];
 }
 
 const TEXT = text({ max: 1024 * 1024 });
@@ -90,26 +49,47 @@ const FINDINGS = list(record<WatchFinding>({
   log: optional(list(TEXT)),
 }));
 
+/** A change that has not ended. */
+export type WatchedChange = Decoded<typeof WATCHED_CHANGE>;
+const WATCHED_CHANGE = record({
+  before: list(
+    record<EarlierWorkload>({
+      ...RUN,
+      instance: optional(TEXT),
+      isLooping: boolean,
+      isLasting: boolean,
+      load: optional(TEXT),
+      isUnhealthy: boolean,
+    }),
+  ),
+  /** The kinds that are missing in `before`, because their supervisor has not answered. */
+  unread: list(oneOf(WORKLOAD_KINDS)),
+  /** Whether another schedule has repaired meanwhile, and may have started something. */
+  isShared: boolean,
+  /** The check of the last repair, until the workloads have been compared after it. */
+  uncompared: optional(TEXT),
+});
+
+/** A check whose only repair is its action, and that has run it with success in the change. */
+export type PastAction = Decoded<typeof PAST_ACTION>;
+const PAST_ACTION = record({
+  check: TEXT,
+  /** Whether a process of the action was running afterwards, or may have been. */
+  hasLeftProcess: boolean,
+});
+
+/** The watch over one version of a schedule. */
+export type WatchRecord = Decoded<typeof WATCH_RECORD>;
 /** The encoding of a `WatchRecord`. */
-export const WATCH_RECORD: Codec<WatchRecord> = record<WatchRecord>({
+export const WATCH_RECORD = record({
+  /** The id of the deployment that has begun it. */
   deployment: TEXT,
+  /** The `digestVersion` of the version. */
   version: TEXT,
+  /** The Unix time of the first repair; absent until then. */
   beganAtMs: optional(count()),
-  change: optional(record<WatchedChange>({
-    before: list(
-      record<EarlierWorkload>({
-        ...RUN,
-        instance: optional(TEXT),
-        isLooping: boolean,
-        isLasting: boolean,
-        load: optional(TEXT),
-        isUnhealthy: boolean,
-      }),
-    ),
-    unread: list(oneOf(WORKLOAD_KINDS)),
-    isShared: boolean,
-    uncompared: optional(TEXT),
-  })),
+  /** Present from a repair until the run of the schedule has finished. No end is judged meanwhile. */
+  change: optional(WATCHED_CHANGE),
   workloads: list(record<WatchedWorkload>({
     ...RUN,
     check: TEXT,
@@ -122,8 +102,10 @@ export const WATCH_RECORD: Codec<WatchRecord> = record<WatchRecord>({
     isOld: optional(boolean),
     sinceMs: optional(count()),
   })),
-  actions: list(record<PastAction>({ check: TEXT, hasLeftProcess: boolean })),
+  actions: list(PAST_ACTION),
+  /** Present once the version has passed: the checks that must need no repair from then on. */
   steady: optional(list(TEXT)),
+  /** At most one of each for a check. */
   failures: FINDINGS,
   warnings: FINDINGS,
 });
