@@ -7,12 +7,11 @@
  * Check types and client requests declare their own `since`. `NODE_PROTOCOL` says which kinds of messages a
  * member can decode.
  *
- * Besides `FEATURES`, these exist only for members and clients of 0.13.0. Delete them when `OLDEST_PEER` rises:
- * - the map `RENEWALS` (`operations/schedules/release_marks.ts`), and the empty list `older` that a mark is written
- *   with. Stored marks must still decode;
- * - the texts in `checks/repairs/copy_script.ts`, by which 0.13.0 recognizes a copy. Send their short form instead,
- *   and keep their digests, which allowlists and stored batches have;
- * - the fields `allKinds`, `takesArchive` and `takesMore` of requests and replies, which are always true and never read.
+ * Besides `FEATURES`, these exist only for members and clients of 0.14.0. Delete them when `OLDEST_PEER` rises:
+ * - the empty list `older` that a mark is written with (`operations/schedules/release_marks.ts`);
+ * - the empty list `tooOld` of the replies `replaced_files` and `trusted_keys`.
+ *
+ * `keepNewFileModes` in the same file serves stored schedules, and stays.
  * @module
  */
 
@@ -27,7 +26,7 @@ export interface Requirement {
 }
 
 /** The oldest release whose members, daemons and clients work with this one: the previous release. */
-export const OLDEST_PEER = "0.13.0";
+export const OLDEST_PEER = "0.14.0";
 
 /** What is wrong with the members below `OLDEST_PEER`, and the remedy. */
 export const TOO_OLD = `too old, upgrade to ${OLDEST_PEER} or later`;
@@ -43,16 +42,7 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {
-  /** Enforces the limit of a trusted key. */
-  keyLimits: "0.14.0",
-  /** Fetches the template of a private copy from the origin. */
-  storedTemplates: "0.14.0",
-  /** As a client: refuses a mistyped target itself, and so sends no `refusesMistyped`. */
-  targetReview: "0.14.0",
-  /** Keeps the answer of a health endpoint while its schedule is paused. */
-  pausedHealth: "0.14.0",
-} as const satisfies Record<string, Release>;
+export const FEATURES = {} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

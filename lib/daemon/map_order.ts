@@ -32,7 +32,6 @@ export const MAP_ORDER: readonly string[] = [
   "schedule_undone",
   "schedule_ranked_controls",
   "schedule_controls",
-  "schedule_marks",
   // An abort comes before the stage that it withdraws, and a deployment before the versions that it orders.
   "deployments",
   "deployment_notes",

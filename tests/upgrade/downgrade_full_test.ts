@@ -24,7 +24,6 @@ const UNREAD = {
 /** The kinds that the story does not store, and why the last release cannot misread them. */
 const UNSAMPLED = {
   "replica.notify_ledgers": "it is written only for senders that are older than the last release",
-  "replica.schedule_marks": "only a client of the last release writes it",
   "replica.renamed": "its form is that of the last release",
   "replica.countersignatures": "its form is that of the last release",
   "replica.key_lists": "signatures_long_test.ts gives such lists to the last release",
@@ -143,8 +142,7 @@ function parseView(json: string, startedAt: string) {
         delete value[field];
       }
     }
-    // 0.13.0 prints some keys in camelCase too.
-    return key in CORRECTED || /^[a-z]+[A-Z]/.test(key) ? undefined : value;
+    return key in CORRECTED ? undefined : value;
   });
 }
 

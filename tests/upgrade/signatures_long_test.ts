@@ -127,12 +127,6 @@ testLastRelease(
     assertTrusted(alice);
     assertEquals(Deno.statSync(fleet.path("keys-a")).mode & 0o777, 0o644);
     const limited = ci.replace(" ", ' target="role=web" ');
-    const tooOld = /until all members run 0.14.0: upgrade b/;
-    assertMatch(await trust(alice + limited, 2, CURRENT), tooOld);
-    await fleet.node("b").leave();
-    assertMatch(await trust(alice + limited, 2, CURRENT), tooOld);
-    await fleet.restart("b", CURRENT);
-    await fleet.converged();
     await trust(alice + limited, 0, CURRENT);
     await trust(alice + bea + cy + ci, 1, release);
     const names = (name) => Deno.readTextFileSync(fleet.path(`keys-${name}`)).split("\n").sort();

@@ -21,7 +21,7 @@ testRelease(
       fleet.file("base", { root: { type: "file_exists", path: "/" } }),
       "-every=1h",
     ]);
-    const advice = "too old, upgrade to 0.13.0 or later";
+    const advice = "too old, upgrade to 0.14.0 or later";
     assertStringIncludes(await run(["list-members"]), `${advice}: b`);
     await eventually(async () => assertStringIncludes(await run(["status"]), `${advice} (1): b`));
     const marks = async (command: string) => {
@@ -31,7 +31,7 @@ testRelease(
     for (const command of ["list-members", "status"]) {
       assertEquals(await marks(command), [undefined, true]);
     }
-    assertStringIncludes(await run(["status"], 4, CURRENT, "b"), "needs 0.13.0 or later: upgrade");
+    assertStringIncludes(await run(["status"], 4, CURRENT, "b"), "needs 0.14.0 or later: upgrade");
 
     const path = fleet.path("installed");
     const file = fleet.file("upgrade", {

@@ -108,7 +108,6 @@ export async function fetchRequest(
       order,
       aliveOnly,
       patienceMs: timeoutMs,
-      takesArchive: true,
     } as const;
     if (signer === undefined) return request;
     const named = { ...order, sender: { ...sender, token: (await grant)?.token } };

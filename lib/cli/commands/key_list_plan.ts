@@ -3,7 +3,6 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { supports } from "../../base/features.ts";
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
@@ -103,7 +102,6 @@ export async function makePlan(
     {
       groups,
       members: known.filter((it) => it.requiresSignatures !== false).map(({ name }) => name),
-      enforcesLimits: known.every((member) => supports(member, "keyLimits")),
       lists: entries.flatMap((entry) => verifyKeyList(entry) ?? [])
         .filter((each) => each.cluster === cluster),
       wallMs: context.clock.wallMs(),
@@ -148,8 +146,7 @@ function planMember(list: KeyList, info: MemberInfo, { groups }: KeySurvey): Mem
   if (group === undefined) return { ...known, isChanged: false };
   const before = listSigners(group);
   const member = { name, tags: new Map<string, string>() };
-  const after = applyList(list, { member, signers: before, taken: undefined })
-    .filter(({ limit }) => limit === undefined || supports(info, "keyLimits"));
+  const after = applyList(list, { member, signers: before, taken: undefined });
   return { ...known, before, after, isChanged: digestSigners(before) !== digestSigners(after) };
 }
 

@@ -2,7 +2,6 @@
  * Shows the plan of `keys trust`: which member gains or loses which key, as text and as JSON.
  * @module
  */
-import { firstReleaseWith, supports } from "../../base/features.ts";
 import { printable } from "../../base/printable.ts";
 import { quoteWord } from "../../base/quote.ts";
 import { describeNames, sortNames } from "../../model/views/name_list.ts";
@@ -86,17 +85,14 @@ export function formatPlan(plan: TrustPlan): string {
 
 /** Why a line of the file is not put in force, and the remedy. */
 export function explainWithheld(
-  { file, members }: TrustPlan,
+  { file }: TrustPlan,
   { signer, cause }: WithheldKey,
 ): string {
   const isUnique = file.filter(({ name }) => name === signer.name).length === 1;
   const word = isUnique ? signer.name : fingerprint(signer.publicKey);
   const grant = `give -grant ${quoteWord(word)}`;
-  const old = members.filter((member) => !supports(member, "keyLimits")).map(({ name }) => name);
   const causes = {
     limited: `has a limit that your file lacks or widens: update your file, or ${grant}`,
-    too_old: `cannot be limited until all members run ${firstReleaseWith("keyLimits")}: upgrade ` +
-      describeNames(old, { maxColumns: 60 }),
     stolen: "was removed as stolen, and never comes back: delete its line, and make a new key",
     removed: `was removed by an earlier list: update your file, or ${grant} to bring it back`,
     lacking: `would reach members that have fewer keys, perhaps on purpose: ${grant} to allow that`,

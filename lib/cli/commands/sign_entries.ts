@@ -57,7 +57,6 @@ import type { ContextOf } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { writerOf } from "./entries.ts";
 import { Interrupted } from "./interrupted.ts";
-import { TOO_OLD } from "../../base/features.ts";
 
 type Context = ContextOf<"keys">;
 
@@ -165,11 +164,6 @@ function isSignable({ collection }: Entry): boolean {
 
 function requireReadyMembers(survey: KeySurvey, publicKey: Uint8Array): void {
   const names = (members: readonly string[]) => describeNames(members, { maxColumns: 60 });
-  if (survey.tooOld.length > 0) {
-    throw new UsageError(
-      `nothing was signed: members are ${TOO_OLD}: ${names(survey.tooOld)}`,
-    );
-  }
   if (survey.unanswered.length > 0) {
     throw new UnreachableError(
       `nothing was signed: no answer from ${names(survey.unanswered)} about its trusted keys; ` +

@@ -25,7 +25,7 @@ const REQUESTS: Readonly<Record<NameKind, Request>> = {
   schedules: { type: "schedules" },
   checks: { type: "schedules" },
   "schedules and checks": { type: "schedules" },
-  silences: { type: "silences", allKinds: true },
+  silences: { type: "silences" },
   tokens: { type: "tokens" },
   secrets: { type: "secrets" },
 };

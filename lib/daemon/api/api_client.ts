@@ -56,7 +56,7 @@ export class ApiClient {
 
   /** The silences that have not ended, in the order of their ends. */
   async silences(): Promise<SilenceInfo[]> {
-    return silencesIn(await this.replies({ type: "silences", allKinds: true }));
+    return silencesIn(await this.replies({ type: "silences" }));
   }
 
   /** The last deployments; or the one with an id, and its details. */
@@ -73,7 +73,7 @@ export class ApiClient {
 
   /** The status of the members of a target; by default, of all. */
   async status(target?: Target): Promise<FleetStatus> {
-    return statusIn(await this.replies({ type: "status", allKinds: true, target }));
+    return statusIn(await this.replies({ type: "status", target }));
   }
 
   /**

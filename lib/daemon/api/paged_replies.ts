@@ -71,7 +71,7 @@ export function historyPages({ events, unanswered, more }: History): ReplyOf<"hi
 /** Replaced files in at least one page. */
 export function replacedFilePages({ files, ...rest }: GatheredFiles): ReplyOf<"replaced_files">[] {
   return pages(files, FILES_PER_REPLY).map((files, page) => (
-    { type: "replaced_files", files, ...rest, ...page > 0 && { unanswered: [], tooOld: [] } }
+    { type: "replaced_files", files, ...rest, tooOld: [], ...page > 0 && { unanswered: [] } }
   ));
 }
 

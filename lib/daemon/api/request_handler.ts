@@ -170,7 +170,6 @@ export class RequestHandler implements ClientService {
         {
           type: "lacking_pieces",
           places: await artifacts.offer(chunks),
-          takesMore: true,
           cacheBytes: artifacts.store.maxBytes,
         } as const
       )),
@@ -297,7 +296,11 @@ export class RequestHandler implements ClientService {
       type: "notices",
       notices: await this.#options.gatherNotices?.() ?? [],
     }),
-    trusted_keys: async () => ({ type: "trusted_keys", ...await this.#options.surveyKeys() }),
+    trusted_keys: async () => ({
+      type: "trusted_keys",
+      ...await this.#options.surveyKeys(),
+      tooOld: [],
+    }),
     operator_entries: async () => [...await listOperatorEntries(this.#options.entries), SETTLED],
     tokens: () => ({ type: "tokens", tokens: this.#options.tokens.list() }),
     identity: (_request, _signal, { token, role }) => {
@@ -388,11 +391,6 @@ export class RequestHandler implements ClientService {
     signal: AbortSignal,
     caller: Caller,
   ): AsyncGenerator<ReplyTo<"check">, void, undefined> {
-    const review = request.refusesMistyped ? this.#reviewTarget(request.order) : undefined;
-    if (review?.mistake) {
-      const message = `${review.mistake}; nothing was sent`;
-      return yield { type: "error", code: "bad_request", message };
-    }
     const queued = request.rollout && await this.#describeQueuedTags(request.order);
     if (queued) return yield { type: "error", code: "bad_request", message: queued };
     const batch = this.#issuer.submit({ ...request, order: withSender(request.order, caller) });
@@ -409,7 +407,6 @@ export class RequestHandler implements ClientService {
       }
       const silenced = silenceWarnings(batch, reply.nodes, this.#options.alerts.silences.list());
       const warnings = [
-        ...review?.warnings ?? [],
         ...silenced.warnings ?? [],
         ...this.#warnOfTooOld(reply.nodes),
       ];

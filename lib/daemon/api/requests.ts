@@ -120,8 +120,6 @@ export const REQUESTS = {
       wait: boolean,
       /** Whether to also send `lines` replies for commands that have the field `follow`. Default false. */
       follow: optional(boolean),
-      /** Whether a probably mistyped target gets `bad_request`. Only for clients without `targetReview`. */
-      refusesMistyped: optional(boolean),
     },
     replies: ["accepted", "state", "progress", "lines"],
     last: "settled",
@@ -229,8 +227,6 @@ export const REQUESTS = {
       aliveOnly: optional(boolean),
       /** A member that does not answer for this many milliseconds is unreached. */
       patienceMs: count(),
-      /** Always true. Without it, a daemon of 0.13.0 fetches no folder or pattern. */
-      takesArchive: optional(boolean),
     },
     replies: ["accepted", "file_part", "file_end"],
     last: "settled",
@@ -275,8 +271,6 @@ export const REQUESTS = {
     fields: {
       /** Absent for all members. */
       target: optional(TARGET),
-      /** Always true. Without it, a daemon of 0.13.0 returns only plain silences. */
-      allKinds: optional(boolean),
       /** Whether passing members may be counted instead of listed. */
       brief: optional(boolean),
       /** With `brief`: the `SCHEDULE` or `SCHEDULE/CHECK` that the client shows; absent for all. */
@@ -325,16 +319,12 @@ export const REQUESTS = {
       /** Only these members. */
       target: optional(TARGET),
     },
-    addedFields: { target: "0.14.0" },
     last: "availability",
   }),
   /** Lists the silences that have not ended, in the order of their ends. */
   silences: request({
     role: "view",
-    fields: {
-      /** As for `status`. */
-      allKinds: optional(boolean),
-    },
+    fields: {},
     replies: ["silence"],
     last: "settled",
   }),
@@ -528,8 +518,6 @@ export const REPLIES = {
   lacking_pieces: {
     /** Their positions in the offer, from 0. */
     places: list(count(OFFERED_MAX), OFFERED_MAX),
-    /** Always true. Without it, a client of 0.13.0 sends one chunk in each request. */
-    takesMore: optional(boolean),
     /** The maximum size of the daemon's artifact cache. */
     cacheBytes: count(),
   },
@@ -595,7 +583,7 @@ export const REPLIES = {
     ),
     /** The members that are up, but have not answered. */
     unanswered: list(NODE_NAME),
-    /** The members whose release does not know the question. */
+    /** Always empty. A client of 0.14.0 requires it. */
     tooOld: list(NODE_NAME),
     /** The id of the cluster, which a list of keys names. */
     cluster: optional(FREE_TEXT),
@@ -617,7 +605,7 @@ export const REPLIES = {
     files: list(REPLACED_FILE),
     /** On the first page: the selected members that do not answer. */
     unanswered: list(NODE_NAME),
-    /** On the first page: the members whose release does not save replaced files. */
+    /** Always empty. A client of 0.14.0 requires it. */
     tooOld: list(NODE_NAME),
     /** Whether older files were left out. */
     more: boolean,

@@ -57,8 +57,6 @@ export interface GatheredFiles {
   /** The oldest first. */
   readonly files: readonly ReplacedFile[];
   readonly unanswered: readonly string[];
-  /** The members whose release does not record replaced files. */
-  readonly tooOld: readonly string[];
   /** Whether older files were left out. */
   readonly more: boolean;
 }
@@ -110,7 +108,6 @@ async function gather(
   const { nodes } = query;
   const selected = fleetMembers(peers).filter(({ name }) => !nodes || matchesNames(nodes, name));
   const unanswered = new Set(selected.map(({ name }) => name));
-  const tooOld = new Set<string>();
   const lengthOf = (file: ReplacedFile) => file.difference.length + FILE_LENGTH;
   const files: ReplacedFile[] = [];
   let length = 0;
@@ -124,7 +121,7 @@ async function gather(
     for (let page = 0, before; page < PAGES_MAX && !signal.aborted; page++) {
       const request: FilesRequest = { query, before };
       const answer = await calls.call(name, REPLACED_FILES, request);
-      if (!answer.ok) return void (answer.failure === "unsupported" && tooOld.add(name));
+      if (!answer.ok) return;
       for (const file of answer.response.files) {
         files.push({ ...file, node: name });
         length += lengthOf(file);
@@ -135,12 +132,7 @@ async function gather(
     }
   });
   keepNewest();
-  return {
-    files: files.reverse(),
-    unanswered: sortNames(unanswered.difference(tooOld)),
-    tooOld: sortNames(tooOld),
-    more,
-  };
+  return { files: files.reverse(), unanswered: sortNames(unanswered), more };
 }
 
 function isSelected(file: FileReplacement, { sinceMs, untilMs, check }: HistoryQuery): boolean {

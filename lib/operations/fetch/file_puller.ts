@@ -198,7 +198,6 @@ export class FilePuller {
       const timeoutMs = Math.min(CALL_TIMEOUT_MS, heardMs + patienceMs - startMs);
       const common = {
         transfer,
-        takesArchive: true,
         received,
         order: received === 0 ? order : undefined,
       };

@@ -28,8 +28,6 @@ export interface PartRequest {
   readonly received: number;
   readonly offset: number;
   readonly length: number;
-  /** Always true. Without it, a member of 0.13.0 sends no folder or pattern. */
-  readonly takesArchive?: boolean | undefined;
 }
 
 /** The answer to a `PartRequest`. */
@@ -61,7 +59,6 @@ export const READ_PART: Method<PartRequest, PartAnswer> = {
     received: count(),
     offset: count(),
     length: count(FETCH_PART_BYTES),
-    takesArchive: optional(boolean),
   }),
   response: taggedRow<PartAnswer, "type">("type", {
     wait: {},

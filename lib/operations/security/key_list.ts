@@ -51,13 +51,13 @@ export interface KeyList {
   readonly signers: readonly AllowedSigner[];
   /** The keys that it takes away, and those that the lists before it have taken away. */
   readonly removed: readonly Uint8Array[];
-  /** The members that take it. Only a list of 0.13.0 selects some. */
+  /** The members that take it. Only a list without a `chain` selects some. */
   readonly target: Target;
   /** For the members that may lack keys on purpose. */
   readonly conditions: readonly GainCondition[];
   /** Whether the keys that it leaves out may be in a thief's hands. */
   readonly isStolen?: boolean | undefined;
-  /** Absent in 0.13.0. */
+  /** Absent in an old stored list. */
   readonly chain?: ListChain | undefined;
 }
 
@@ -90,7 +90,7 @@ const LIST_CHAIN = row({
   stolen: PUBLIC_KEYS,
 });
 
-/** The limited keys come last, where 0.13.0 does not read them: it would trust them without their limits. */
+/** The limited keys come last, where a release without limits does not read them, and so does not trust them. */
 const STORED = row<KeyList & { readonly limited?: readonly AllowedSigner[] | undefined }>({
   cluster: NAME,
   atMs: count(),

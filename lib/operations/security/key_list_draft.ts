@@ -46,8 +46,6 @@ export interface ClusterKeys {
   readonly groups: readonly TrustingMembers[];
   /** The names of the members that may require signatures, also of those that are down. */
   readonly members: readonly string[];
-  /** Whether all members, also those that are down, enforce limits. */
-  readonly enforcesLimits: boolean;
   /** The stored lists of this cluster, verified. */
   readonly lists: readonly StoredKeyList[];
   /** The client's present Unix time. */
@@ -57,8 +55,8 @@ export interface ClusterKeys {
 /** A line of the operator's file that a list does not put in force. */
 export interface WithheldKey {
   readonly signer: AllowedSigner;
-  /** `lacking`: some members do not gain it. `limited`: it keeps its limit. `too_old`: it gets none. */
-  readonly cause: "stolen" | "removed" | "lacking" | "limited" | "too_old";
+  /** `lacking`: some members do not gain it. `limited`: it keeps its limit. */
+  readonly cause: "stolen" | "removed" | "lacking" | "limited";
 }
 
 /** A list, and how it differs from the operator's file. */
@@ -111,8 +109,7 @@ export function draftList(
     if (isIn(past.removed) && !isIn(granted)) return withhold("removed");
     if (signer.limit === present) return signer;
     const isWider = present !== undefined && !isWithinLimit({ where: signer.limit }, present);
-    if (isWider && !isIn(granted)) return withhold("limited");
-    return signer.limit === undefined || cluster.enforcesLimits ? signer : withhold("too_old");
+    return isWider && !isIn(granted) ? withhold("limited") : signer;
   });
   const listed = listKeys(signers);
 
@@ -163,7 +160,7 @@ function readRemovals(
   honest: readonly Uint8Array[],
 ): Record<"removed" | "stolen" | "surelyStolen", Uint8Array[]> {
   const read = heads.map(({ chain, signedBy, target, isStolen, ...head }) => {
-    // Under 0.13.0, a later list could bring a key back, and a list with a target left it to other members.
+    // Without a chain, a later list could bring a key back, and a list with a target left it to other members.
     const isInUse = (key: Uint8Array) => {
       const count = groups.filter(({ keys }) => hasKey(keys, key)).length;
       return count >= (target.where ?? target.nodes?.length ? 1 : Math.max(1, groups.length));

@@ -3,7 +3,7 @@
  * member, so no other file decides this. `key_list_draft.ts` has the rules of the client.
  *
  * Lists form a chain: each names the lists that it _replaces_, and repeats their removals. A _head_ is a list
- * that none replaces. There are several after a partition. A list of 0.13.0 replaces none.
+ * that none replaces. There are several after a partition. A list without a chain replaces none.
  *
  * A list _counts_ if the member has taken it, or if all of these hold:
  * 1. The member requires signatures already. A list never turns them on or off.
@@ -52,7 +52,7 @@ export type ListPosition = Pick<StoredKeyList, "atMs" | "id">;
 
 /** The newest list that a member has taken. */
 export interface TakenLists extends ListPosition {
-  /** The ids of all heads that it has taken. Absent in 0.13.0. */
+  /** The ids of all heads that it has taken. Absent in an old stored record. */
   readonly heads?: readonly string[] | undefined;
 }
 
@@ -237,7 +237,7 @@ function isNewer(list: ListPosition, { taken }: ListReader): boolean {
   return taken === undefined || compareLists(list, taken) > 0;
 }
 
-/** A record without heads covers all older lists of 0.13.0, so that an upgrade changes no key. */
+/** A record without heads covers all older lists without a chain, so that an upgrade changes no key. */
 function isUntaken({ id, chain }: StoredKeyList, { taken }: ListReader): boolean {
   return id !== taken?.id && (taken?.heads ? !taken.heads.includes(id) : chain !== undefined);
 }

@@ -27,8 +27,6 @@ export interface KeySurvey {
   readonly groups: readonly TrustingMembers[];
   /** The members that are up, but have not answered. */
   readonly unanswered: readonly string[];
-  /** The members whose release knows neither this question nor countersignatures. */
-  readonly tooOld: readonly string[];
   /** The id of the cluster. Absent if the daemon's release has no lists of keys. */
   readonly cluster?: string;
 }
@@ -75,18 +73,17 @@ export function serveKeySurvey(
     const asked = [peers.self, ...[...peers.peers()].filter(isUp)]
       .filter((peer) => peer.runsGossipcheck && peer.requiresSignatures !== false);
     const groups = new Map<string, TrustingMembers & { members: string[] }>();
-    const failed = { unanswered: [] as string[], unsupported: [] as string[] };
+    const unanswered: string[] = [];
     await askEach(asked, async ({ name }) => {
       const answer = await calls.call(name, TRUSTED_KEYS, {}, ANSWER_MS);
-      if (!answer.ok) return void failed[answer.failure].push(name);
+      if (!answer.ok) return void unanswered.push(name);
       const { keys, names, limits } = answer.response;
       if (keys === undefined) return;
       const id = digestSigners(listSigners(answer.response));
       if (!groups.has(id)) groups.set(id, { members: [], keys, names, limits });
       groups.get(id)!.members.push(name);
     });
-    const { unanswered, unsupported: tooOld } = failed;
-    return { groups: [...groups.values()], unanswered, tooOld, cluster: cluster() };
+    return { groups: [...groups.values()], unanswered, cluster: cluster() };
   };
 }
 

@@ -219,7 +219,7 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
     unanswered: ["b"],
   }],
   entry: [{ type: "entry", node: "a" }, { type: "entry", node: "a", entry: ENTRY }],
-  lacking_pieces: [{ type: "lacking_pieces", places: [0, 7], takesMore: true, cacheBytes: 1024 }],
+  lacking_pieces: [{ type: "lacking_pieces", places: [0, 7], cacheBytes: 1024 }],
   pulls: [{ type: "pulls", members: [{ node: "a", bytes: 1, neededBytes: 9 }] }],
   list_part: [{ type: "list_part", data: Uint8Array.of(0, 255) }],
   content_copies: [{ type: "content_copies", holders: ["a", "b"], complete: ["b"] }],
@@ -275,10 +275,13 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
   }],
   identity: [{ type: "identity", sessions: ["0123456789abcdef"], token: "ci", role: "view" }],
   notify_tested: [{ type: "notify_tested", tests: [{ name: "ops", kind: "email", error: "why" }] }],
-  entry_confirmed: [{ type: "entry_confirmed" }, {
-    type: "entry_confirmed",
-    receipts: [{ node: "web-1", state: "refused", reason: "it is not signed" }],
-  }],
+  entry_confirmed: [
+    { type: "entry_confirmed" },
+    {
+      type: "entry_confirmed",
+      receipts: [{ node: "web-1", state: "refused", reason: "it is not signed" }],
+    },
+  ],
   entry_put: [{
     type: "entry_put",
     receipts: [{ node: "a", state: "held" }, { node: "b", state: "refused", reason: "why" }],

@@ -38,8 +38,8 @@ export interface WatchedWorkload extends WorkloadName, WorkloadRun {
   readonly failedProbes?: number | undefined;
   /** Whether it ran before an action, which may have asked its old process to end. */
   readonly mayEnd: boolean;
-  /** Whether it still has its start from before the change. Absent in 0.13.0. */
+  /** Whether it still has its start from before the change. An old stored record lacks it. */
   readonly isOld?: boolean | undefined;
-  /** The Unix time from which its ends count. Absent in 0.13.0. */
+  /** The Unix time from which its ends count. An old stored record lacks it. */
   readonly sinceMs?: number | undefined;
 }

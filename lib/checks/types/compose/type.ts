@@ -104,7 +104,6 @@ export const COMPOSE: CheckType = defineCheckType({
   summary: "Passes if the containers of a Docker Compose project match its files, run, and are " +
     "not unhealthy.",
   fields: FIELDS,
-  addedFields: { "0.14.0": ["env_file", "project_directory"] },
   readsFiles: () => true,
   // A Compose file can read any file, and reach the network.
   runs: { program: "user", formatCommand: (fields) => formatConfigCommand(readSpec(fields)) },

@@ -85,7 +85,7 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
   if (settings.isTemplate && bytes) {
     const { hideTemplate, templateInput } = await import("./copy_template.ts");
     const packed = await templateInput(context, source, bytes);
-    const { stdin = packed, input } = isPrivate ? await hideTemplate(context, packed) : {};
+    const { stdin, input } = isPrivate ? hideTemplate(packed) : { stdin: packed };
     const fields = { command, script, stdin };
     return await planCommand(context, { fields, ...templates }, input, isPrivate);
   }

@@ -3,7 +3,6 @@
  * @module
  */
 import { CheckFileError, UsageError, type Warning } from "../../../base/errors.ts";
-import { firstReleaseWith, supports } from "../../../base/features.ts";
 import { CHECK_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { type PackedTemplate, packTemplate } from "../../../checks/templates/packed.ts";
@@ -14,8 +13,6 @@ import type { FieldValue } from "../../../model/check.ts";
 import { makeRefusal } from "../../safety_checks.ts";
 import { printWarning } from "../check_file.ts";
 import type { ContextOf } from "../context.ts";
-import { apiOf } from "../daemon_replies.ts";
-import { isTargeted } from "../../../model/views/member_selection.ts";
 
 /** The field `stdin` for a template, with the variables of the flags. Raises `UsageError`. */
 export async function templateInput(
@@ -50,18 +47,9 @@ export async function templateInput(
   }
 }
 
-/**
- * Splits a private template into the input that stays at the origin, and the field `stdin` that stands in for
- * it. The result is empty if a target cannot fetch a template. Raises as `repliesTo` does.
- */
-export async function hideTemplate(
-  context: ContextOf<"copy">,
-  packed: FieldValue,
-): Promise<{ stdin?: FieldValue; input?: Uint8Array }> {
-  const targets = (await apiOf(context).members())
-    .filter((member) => member.runsGossipcheck && isTargeted(member, context.settings.target));
-  if (!targets.every((member) => supports(member, "storedTemplates"))) return {};
-  const text = `{{fail "it needs gossipcheckd ${firstReleaseWith("storedTemplates")} or later"}}`;
+/** Splits a private template into the input that stays at the origin, and the field `stdin` that stands in for it. */
+export function hideTemplate(packed: FieldValue): { stdin: FieldValue; input: Uint8Array } {
+  const text = `{{fail "the template was not fetched from the origin"}}`;
   return {
     stdin: packTemplate({ file: "a private template", text, variables: [] }),
     input: Uint8Array.fromBase64((packed as PackedTemplate).template),

@@ -7,12 +7,10 @@ import { STEP_DONE } from "../../../daemon/api/entry_changes.ts";
 import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { nameProblem } from "../../../model/schedule_codec.ts";
 import type { ControlStep } from "../../../operations/schedules/definition.ts";
-import { listPauseWarnings } from "../../../model/views/records/schedule_records.ts";
 import { decodeVersions, tryDecodeVersions } from "../../../operations/schedules/versions.ts";
 import { printOutput } from "../../output.ts";
 import { listOutput, printChange, showOutput } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
-import { askOrWarn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { removeEntry, writerOf } from "../entries.ts";
@@ -21,7 +19,6 @@ import { addSchedule } from "./schedule_add.ts";
 import { readSchedules, warnOfDropped } from "./schedule_plan.ts";
 import { rollBack } from "./schedule_rollback.ts";
 import { runSchedule } from "./schedule_run.ts";
-import { sendAhead } from "../send_ahead.ts";
 import { withUnaccepted } from "../notices.ts";
 
 /** Runs the subcommand. Returns the exit code. */
@@ -36,7 +33,6 @@ export async function schedule(context: ContextOf<"schedule">): Promise<number> 
   if (problem !== undefined) throw new UsageError(problem);
   if (step === "add") return await addSchedule(context, name);
   if (step === "rollback") return await rollBack(context, name);
-  const ahead = sendAhead(context, (api) => [step === "pause" && api.members()]);
   const { schedules, entries } = await readSchedules(context, { names: [name] });
   const current = entries.get(name)!;
   const { entry } = current;
@@ -51,9 +47,6 @@ export async function schedule(context: ContextOf<"schedule">): Promise<number> 
     throw unknownSchedule(name, schedules);
   }
   if (step === "run") return await runSchedule(context, info, entry);
-  if (step === "pause" && !info.paused) {
-    await askOrWarn(context, listPauseWarnings(name, await apiOf(ahead).members()));
-  }
   if (step !== "show") {
     const writer = writerOf(context, await signerOf(context));
     const { receipts } = await writer.controlSchedule(entry, step, context.clock.wallMs());

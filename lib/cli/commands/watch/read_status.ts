@@ -65,7 +65,7 @@ async function withOwnSilences(context: CommandContext, status: FleetStatus): Pr
 async function readBrief(context: CommandContext): Promise<FleetStatus> {
   const { argument: name, target, timeoutMs } = context.settings;
   const replies: Reply[] = [];
-  const request = { type: "status", allKinds: true, target, brief: true, name } as const;
+  const request = { type: "status", target, brief: true, name } as const;
   const isWhole = await follow(
     context,
     request,

@@ -17,16 +17,13 @@ export async function readReplacedFiles(
   const query = { ...periodOf(context.clock.wallMs(), since, until), nodes, ...check && { check } };
   const pages = (await repliesTo(context, { type: "replaced_files", query }))
     .filter((reply) => reply.type === "replaced_files");
-  const { unanswered, tooOld, more } = pages[0]!;
+  const { unanswered, more } = pages[0]!;
   return () => {
     const files = pages.flatMap(({ files }) => files);
     context.print(`\n${replacedFilesText(files, context.color, context.columns)}`);
     const names = (members: readonly string[]) => foldNames(members).join(", ");
     if (more) {
       warn(context, "only the newest files are shown: -until, -nodes or a check can select others");
-    }
-    if (tooOld.length > 0) {
-      warn(context, `some members are too old to keep replaced files: upgrade ${names(tooOld)}`);
     }
     if (unanswered.length > 0) {
       warn(context, `the files of members that do not answer are missing: ${names(unanswered)}`);

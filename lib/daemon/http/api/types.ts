@@ -107,7 +107,7 @@ export interface ReplacedFilesRecord {
   readonly files: readonly ReplacedFileRecord[];
   /** The selected members that did not respond, so that their files are missing. */
   readonly unanswered: readonly string[];
-  /** The members whose release does not save replaced files. */
+  /** Always empty: a member that is too old to respond is in `unanswered`. */
   readonly too_old: readonly string[];
   /** Whether older files were left out. */
   readonly more: boolean;

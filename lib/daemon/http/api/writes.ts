@@ -15,10 +15,7 @@ import { quote } from "../../../base/quote.ts";
 import { type ControlStep, DEFINITIONS } from "../../../operations/schedules/definition.ts";
 import { cancelRecord } from "../../../model/views/records/json_records.ts";
 import { compareNames } from "../../../model/views/name_list.ts";
-import {
-  listPauseWarnings,
-  type ScheduleChangeRecord,
-} from "../../../model/views/records/schedule_records.ts";
+import { type ScheduleChangeRecord } from "../../../model/views/records/schedule_records.ts";
 import {
   type SilenceChangeRecord,
   silenceChangeRecord,
@@ -111,9 +108,7 @@ export async function controlSchedule(
   const members = membersOf(
     await writerOf(client, comment).controlSchedule(definition, step, wallMs),
   );
-  const found = step === "pause" ? listPauseWarnings(key, await client.members()) : [];
-  const warnings = found.length > 0 ? found : undefined;
-  return { schedule: key, version: definition.counter, change: STEP_DONE[step], members, warnings };
+  return { schedule: key, version: definition.counter, change: STEP_DONE[step], members };
 }
 
 /** Pauses, resumes or cancels a batch. */

@@ -2,8 +2,7 @@
  * Sends copies of batches. Each copy that leaves a node passes through here, in the burst or as an answer.
  *
  * A small batch is sent whole. A large one is only offered, and the member downloads it (`downloads.ts`).
- * A member below `COPY_PROTOCOL` knows neither offers nor the flag `cancelled`: it gets large batches whole,
- * and cancelled batches not at all.
+ * A member below `COPY_PROTOCOL` would run a cancelled batch, so it gets none.
  *
  * Invariants:
  * - No copy of a cancelled batch leaves without its flag. A copy that was encoded before the cancellation is
@@ -66,7 +65,7 @@ export class Copies {
     let whole: Uint8Array | undefined;
     let offer: Uint8Array | undefined;
     return (outgoing) => {
-      if (this.#isOffered(entry, outgoing.to)) {
+      if (isOffered(entry)) {
         offer ??= this.#encodeOffer(entry, route);
         transport.send({ ...outgoing, message: offer, isAbandoned });
         return;
@@ -86,7 +85,7 @@ export class Copies {
     for (const id of wanted) {
       const entry = this.#findSendable(id, to);
       if (entry === undefined || this.#underWay.has(copyKey(id, to))) continue;
-      if (!this.#isOffered(entry, to)) backlog.add(id);
+      if (!isOffered(entry)) backlog.add(id);
       else {
         const message = this.#encodeOffer(entry, ANSWER);
         this.#context.transport.send({ to, message, key: `offer ${copyKey(id, to)}` });
@@ -208,20 +207,15 @@ export class Copies {
   /** Returns a batch if it is stored whole, and the member may get a copy of it. */
   #findSendable(batchId: BatchId, to: NodeReference): RememberedBatch | undefined {
     const entry = this.#history.whole(batchId);
-    return entry?.cancelled && !this.#readsCopyProtocol(to) ? undefined : entry;
+    if (entry?.cancelled && !reads(this.#context.peers.peer(to.name), COPY_PROTOCOL)) {
+      return undefined;
+    }
+    return entry;
   }
 
   /** Unlike the flag of the entry, this is also true if the batch was cancelled after it had expired. */
   #isCancelled({ batch }: RememberedBatch): boolean {
     return this.#cancellations.has(batch.id);
-  }
-
-  #isOffered({ batch }: RememberedBatch, to: NodeReference): boolean {
-    return batch.content.length > WHOLE_COPY_MAX_BYTES && this.#readsCopyProtocol(to);
-  }
-
-  #readsCopyProtocol({ name }: NodeReference): boolean {
-    return reads(this.#context.peers.peer(name), COPY_PROTOCOL);
   }
 
   #makeCopy(entry: RememberedBatch): SentCopy {
@@ -246,6 +240,10 @@ export class Copies {
       signature: batch.signature,
     });
   }
+}
+
+function isOffered({ batch }: RememberedBatch): boolean {
+  return batch.content.length > WHOLE_COPY_MAX_BYTES;
 }
 
 function copyKey(batchId: BatchId, { name }: NodeReference): string {

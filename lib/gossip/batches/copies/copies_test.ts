@@ -36,12 +36,10 @@ function takeAnswers(node: GossipRecorder): (number[] | string)[] {
   return answers.length === 0 ? [] : [...answers, ...takeAnswers(node)];
 }
 
-Deno.test("an answer has 64 KiB and 500 batches; a larger batch is offered, or sent alone to an old member", () => {
+Deno.test("an answer has 64 KiB and 500 batches; a larger batch is offered", () => {
   const { node, want } = holding([30 * KIB, 30 * KIB, 30 * KIB, 100 * KIB, 1]);
   want("b");
   assertEquals(takeAnswers(node), ["offer", [30 * KIB, 30 * KIB], [30 * KIB, 1]]);
-  want("old");
-  assertEquals(takeAnswers(node), [[30 * KIB, 30 * KIB], [30 * KIB], [100 * KIB], [1]]);
   const many = holding(Array(501).fill(1));
   many.want("b");
   assertEquals(takeAnswers(many.node).map(({ length }) => length), [500, 1]);

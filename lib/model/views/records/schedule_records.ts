@@ -2,8 +2,6 @@
  * Schedules in JSON, for `gcheck schedule` and the HTTP API.
  * @module
  */
-import { firstReleaseWith, supports } from "../../../base/features.ts";
-import type { MemberInfo } from "../read_model.ts";
 import type { Severity } from "../../check.ts";
 import { type AuthorRecord, authorRecord } from "../author.ts";
 import { describeNames } from "../name_list.ts";
@@ -123,8 +121,6 @@ export interface SchedulesRecord {
 
 /** What a command has done to a schedule. */
 export interface ScheduleChangeRecord {
-  /** Only in the HTTP API, after a pause: a warning about members of an earlier release. */
-  readonly warnings?: readonly string[];
   readonly schedule: string;
   readonly version: Integer;
   readonly change:
@@ -286,16 +282,4 @@ export function scheduleDetailRecord(
     values: Object.fromEntries(values[index] ?? []),
   }));
   return { ...record, checks };
-}
-
-/** The warning about a pause, if some members then fail their health endpoint. */
-export function listPauseWarnings(schedule: string, members: readonly MemberInfo[]): string[] {
-  const isOld = (each: MemberInfo) =>
-    each.runsGossipcheck && each.state !== "left" && !supports(each, "pausedHealth");
-  if (!members.some(isOld)) return [];
-  return [
-    `members before ${firstReleaseWith("pausedHealth")} answer /healthz/${schedule} with 503 ` +
-    "while it is paused, so a load balancer drops them; to stop only repairs, use " +
-    `"gcheck silence add -schedule ${schedule} -hold repairs -for 2h"`,
-  ];
 }

@@ -1,32 +1,11 @@
-/** What the members and clients of the previous release need of a schedule. */
-import { encode } from "@std/msgpack";
+/** The mark of a schedule, which names the release that sent it. */
 import { assertEquals } from "@std/assert";
 import { VERSION } from "../../../../lib/base/version.ts";
 import { ApiClient } from "../../../../lib/daemon/api/api_client.ts";
 import { EntryWriter } from "../../../../lib/daemon/api/entry_changes.ts";
 import { DEFINITIONS } from "../../../../lib/operations/schedules/definition.ts";
-import { RENEWALS } from "../../../../lib/operations/schedules/release_marks.ts";
 import { decodeVersions, encodeVersions } from "../../../../lib/operations/schedules/versions.ts";
 import { DaemonWorld, repaired } from "../../simulator/daemons.ts";
-
-Deno.test("a schedule has a mark, and the renewal of an older client reaches all members", async () => {
-  using world = await DaemonWorld.of(2);
-  const [n0, n1] = world.daemons;
-  await n0.addSchedule("base", "-every 10s", repaired("motd"));
-  const read = (collection) => n1.daemon.replication.find(collection).get("base").value;
-  assertEquals(decodeVersions(read(DEFINITIONS)).present.mark, { release: VERSION, older: [] });
-  const value = encode(["digest", ["0.13.0", []]]);
-  const api = new ApiClient((request) => n0.ask(request));
-  const writer = new EntryWriter(api, () => ({ user: "ada", atMs: 0 }));
-  const write = async () =>
-    await writer.write(await api.entry(RENEWALS, "base"), {
-      collection: RENEWALS,
-      key: "base",
-      value,
-    });
-  await world.until(write(), 60_000);
-  assertEquals(read(RENEWALS), value);
-});
 
 Deno.test("a rollback gives a version the mark that it had", async () => {
   using world = await DaemonWorld.of(1);
