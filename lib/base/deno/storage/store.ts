@@ -11,6 +11,7 @@
  * - A database with a newer layout is refused, and left unchanged.
  * @module
  */
+import { basename, dirname, join } from "@std/path";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import type { CommitOptions, Store, StoreValue } from "../../platform/runtime.ts";
 import { DamagedStoreError, errorText, StoreError, StoreFlushError } from "../../errors.ts";
@@ -139,7 +140,9 @@ export class SqliteStore implements Store {
       if (isFile) mustBeKnown(layoutInHeader(options.path), options);
       const reason = statusAt(options.path)?.size ? undefined : this.#restoreOtherReserve();
       if (reason !== undefined) throw new Error(reason);
-      database = new DatabaseSync(options.path);
+      // From Deno 2.9.7, SQLite opens no path that contains a symbolic link.
+      const path = isFile ? resolveLinks(options.path) : options.path;
+      database = new DatabaseSync(path);
       database.exec("PRAGMA locking_mode=EXCLUSIVE");
       // The log may hold a later layout than the header. This read also takes the lock.
       mustBeKnown(Number(database.prepare("PRAGMA user_version").get()?.user_version), options);
@@ -161,7 +164,7 @@ export class SqliteStore implements Store {
       // A checkpoint writes the layout version into the header.
       if (isNew) database.exec("PRAGMA wal_checkpoint(TRUNCATE)");
       if (isFile) {
-        this.#files = (options.openFiles ?? ((path) => new WalFiles(path)))(options.path);
+        this.#files = (options.openFiles ?? ((path) => new WalFiles(path)))(path);
       }
     } catch (cause) {
       database?.close();
@@ -443,4 +446,10 @@ function advice(text: string): string {
     return "; restore it from a backup, or move it away: this node then joins as a new member";
   }
   return "";
+}
+
+/** A path without symbolic links, as far as it exists. */
+function resolveLinks(path: string): string {
+  if (statusAt(path) !== undefined) return Deno.realPathSync(path);
+  return path === dirname(path) ? path : join(resolveLinks(dirname(path)), basename(path));
 }

@@ -69,6 +69,18 @@ Deno.test("stored rows are read after the database was closed and opened", () =>
     await second.close();
   }));
 
+Deno.test("a database opens behind a symbolic link to its folder", () =>
+  inFolder(async (place) => {
+    const args = ["-c", 'mkdir "$1.disk" && ln -s "$1.disk" "$1"', "link", place];
+    await new Deno.Command("/bin/sh", { args }).output();
+    for (const id of ["a", "b"]) {
+      const store = new SqliteStore({ path: join(place, "state.db"), schema: SCHEMA });
+      await store.commit([thing(store, id)]);
+      assertEquals(ids(store), id === "a" ? ["a"] : ["a", "b"]);
+      await store.close();
+    }
+  }));
+
 Deno.test("a transaction that throws is rolled back", () =>
   inFolder(async (path) => {
     const store = new SqliteStore({ path, schema: SCHEMA });
