@@ -20,7 +20,7 @@
 set -eu
 
 # The version of Deno that builds the executable: the one that the README names.
-DENO_VERSION=2.9.6
+DENO_VERSION=2.9.11
 # The tasks that build a release fill this in.
 RELEASE_URL=
 

@@ -27,23 +27,25 @@ jobs:
         with:
           # The upgrade tests run earlier releases from the history.
           fetch-depth: 0
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-go@v7.0.0
+      - uses: actions/setup-go@v7.1.0
         with:
           go-version: "1.27"
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3.2.1
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6.1.0
         with:
           path: ${{ env.CI_PASSES }}
           key: passes-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: passes-
       - run: .ci/run all --minutes 240
       - if: always()
-        uses: actions/cache/save@v5
+        uses: actions/cache/save@v6.1.0
         with:
           path: ${{ env.CI_PASSES }}
           key: passes-${{ github.run_id }}-${{ github.run_attempt }}

@@ -13,37 +13,63 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7.0.1
-      - uses: actions/setup-go@v7.0.0
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
+      - uses: actions/setup-go@v7.1.0
         with:
           go-version: "1.27"
           cache: false
       - name: Compare the tag with the version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version deno.json)"
-      - run: npx -y deno@2.9.6 task release "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
+      # The newest Deno that accepts our code cache. Without the cache, the client starts in twice the time.
+      - run: npx -y deno@2.9.9 task release "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v7
         with:
           name: release
           path: dist/release
 
-  # Builds the executable and the packages with the same Deno, and tests them on real systemd.
+  parts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v7.0.1
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
+      - id: list
+        run: echo "names=$(npx -y deno@2.9.11 task --quiet test --parts)" >>"$GITHUB_OUTPUT"
+
+  # Every part of the full run. They build the executable and the packages with the Deno of the job "build".
   suite:
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
     runs-on: ubuntu-24.04
     container:
       image: debian:bookworm
       options: --privileged --init
     timeout-minutes: 90
     steps:
-      - run: apt-get update -qq && apt-get install -y -qq ca-certificates curl git
+      - run: apt-get update -qq && apt-get install -y -qq bzip2 ca-certificates curl git zstd
       - uses: actions/checkout@v7.0.1
         with:
           # The upgrade tests run earlier releases from the history.
           fetch-depth: 0
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-go@v7.0.0
+      - uses: actions/setup-go@v7.1.0
         with:
           go-version: "1.27"
           cache: false
-      - run: .ci/run
+      - uses: mamba-org/setup-micromamba@v3.2.1
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/run all ${{ matrix.part }}
 
   # Runs the very files that are going to be published, each on its processor.
   executables:
@@ -58,6 +84,8 @@ jobs:
       GCHECK: dist/gcheck
     steps:
       - uses: actions/checkout@v7.0.1
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
       - uses: actions/download-artifact@v8
         with:
           name: release
@@ -67,7 +95,7 @@ jobs:
             install "dist/release/gossipcheck-$(uname -m)-unknown-linux-gnu" "$name"
           done
       - run: >-
-          npx -y deno@2.9.6 test -A --no-check tests/e2e/basics_test.ts
+          npx -y deno@2.9.11 test -A --no-check tests/e2e/basics_test.ts
           tests/e2e/daemon/http/api_executable_long_test.ts
           tests/e2e/daemon/state/crash_executable_long_test.ts
           tests/e2e/monitoring/schedules_executable_long_test.ts
@@ -80,6 +108,8 @@ jobs:
       contents: write
     steps:
       - uses: actions/checkout@v7.0.1
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
       - uses: actions/download-artifact@v8
         with:
           name: release
@@ -88,7 +118,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
-          npx -y deno@2.9.6 run -R scripts/release/notes.ts \
+          npx -y deno@2.9.11 run -R scripts/release/notes.ts \
             "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME" >dist/notes.md
           find dist/release -maxdepth 1 -type f -print0 |
             xargs -0 gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file dist/notes.md

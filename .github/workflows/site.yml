@@ -19,9 +19,11 @@ jobs:
       pages: read
     steps:
       - uses: actions/checkout@v7.0.1
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
       - id: pages
         uses: actions/configure-pages@v6
-      - run: npx -y deno@2.9.6 task site
+      - run: npx -y deno@2.9.11 task site
         env:
           SITE_BASE: ${{ steps.pages.outputs.base_path }}
       - uses: actions/upload-pages-artifact@v5

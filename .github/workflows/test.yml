@@ -18,11 +18,13 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7.0.1
-      - run: npx -y deno@2.9.6 task check
-      - run: npx -y deno@2.9.6 task test
-      - run: npx -y deno@2.9.6 task compile
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
+      - run: npx -y deno@2.9.11 task check
+      - run: npx -y deno@2.9.11 task test
+      - run: npx -y deno@2.9.11 task compile
       - name: Test the executable
-        run: npx -y deno@2.9.6 task test tests/e2e/basics_test.ts
+        run: npx -y deno@2.9.11 task test tests/e2e/basics_test.ts
         env:
           GOSSIPCHECKD: dist/gossipcheckd
           GCHECK: dist/gcheck
@@ -33,6 +35,8 @@ jobs:
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v7.0.1
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
       - run: npx -y deno@2.6.8 task compile
 
   # Only the client runs on macOS. tests/e2e/install/mac_full_test.ts runs the same tests on an imitation.
@@ -45,4 +49,6 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7.0.1
-      - run: npx -y deno@2.9.6 test -A --no-check lib/cli tests/e2e/install/mac_client.ts
+      - uses: actions/setup-node@v7
+        with: { node-version: 26 }
+      - run: npx -y deno@2.9.11 test -A --no-check lib/cli tests/e2e/install/mac_client.ts

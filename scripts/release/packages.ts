@@ -10,7 +10,7 @@ import { outputOf } from "../build/steps.ts";
 import { DOCUMENTS } from "./installed_files.ts";
 import type { Target } from "./targets.ts";
 
-const NFPM = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1";
+const NFPM = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2";
 const REVISION = "1";
 /** The runtime links to symbols of this version. */
 const GLIBC_MIN = "2.27";

@@ -19,12 +19,12 @@ Deno.test(
   },
 );
 
-Deno.test("a release is built by the Deno with which .ci/run and the workflows test", () => {
+Deno.test("the workflows build and test with the versions of Deno that .ci/run names", () => {
   const read = (path) => Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url));
   const findVersion = (name) => new RegExp(`^${name}_VERSION=(\\S+)`, "m").exec(read(".ci/run"))[1];
   const listVersions = (name) => [
     ...new Set(read(`.github/workflows/${name}.yml`).match(/(?<=deno@)\S+/g)),
   ];
-  assertEquals(listVersions("release"), [findVersion("RELEASE")]);
-  assertEquals(listVersions("test"), [findVersion("RELEASE"), findVersion("OLDEST")]);
+  assertEquals(listVersions("release"), [findVersion("RELEASE"), findVersion("LATEST")]);
+  assertEquals(listVersions("test"), [findVersion("LATEST"), findVersion("OLDEST")]);
 });

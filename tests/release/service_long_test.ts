@@ -318,8 +318,8 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
   await test.step("a copy of the first host, which has no peers, has not joined", async () => {
     await spare.sh(`rm -r /var/lib/gossipcheck; umask 077
       echo '${await web.sh(
-      "cat /etc/gossipcheck/keys/keyring.json",
-    )}' >/etc/gossipcheck/keys/keyring.json
+        "cat /etc/gossipcheck/keys/keyring.json",
+      )}' >/etc/gossipcheck/keys/keyring.json
       printf 'keyring-file: ../keys/keyring.json\nlabel: prod\nbind: 192.0.2.3:4001\nname: copy' \\
         >/etc/gossipcheck/config.d/cluster.yaml
       systemctl unset-environment GOSSIPCHECK_BIND`);

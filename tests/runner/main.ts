@@ -22,10 +22,11 @@ const USAGE = `usage: deno task test [FLAG]... [long | all [PART]... | PATH...]
   (nothing)    the quick tests
   long         the checks and the long tests
   all          the jobs that have not passed at this commit, of all parts or of these: ${
-  Object.keys(PARTS).join(", ")
-}
+    Object.keys(PARTS).join(", ")
+  }
   PATH         the test files of all tiers in a folder, or one file
   --list       print the jobs, and run nothing
+  --parts      print the names of the parts as a JSON array, and run nothing
   --no-build   use the programs that are in dist/
   --seed N     the first of the fresh seeds of "all"; by default a random one. Implies --again
   --again      let "all" also run the jobs that have passed at this commit
@@ -124,12 +125,12 @@ async function runAll(
 }
 
 const flags = parseArgs(Deno.args, {
-  boolean: ["again", "help", "list", "no-build"],
+  boolean: ["again", "help", "list", "no-build", "parts"],
   string: ["minutes", "seed"],
   unknown: (word: string) => !word.startsWith("-") || refuse(`unknown flag ${word}`),
 });
-if (flags.help) {
-  print(USAGE);
+if (flags.help || flags.parts) {
+  print(flags.help ? USAGE : JSON.stringify(Object.keys(PARTS)));
   Deno.exit(0);
 }
 const words = flags._.map(String);

@@ -4,7 +4,7 @@
  * Invariants:
  * - Apart from tests and benchmarks, only this folder in `lib` uses the `Deno` global. The lint enforces
  *   that.
- * - The code works on both Deno 2.6.8 and 2.9.6. A workaround for one version names it in a comment.
+ * - The code works on Deno 2.6.8 and on the latest Deno. A workaround for one version names it in a comment.
  * - Permissions that are needed only during startup are revoked afterwards (`startup/permissions.ts`). Code
  *   that needs the C library or the environment must get it before that.
  * @module

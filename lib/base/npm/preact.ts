@@ -1,6 +1,6 @@
 /** `preact` (MIT): the components of the page. Only the browser loads it. @module */
-export { createContext, Fragment, h, options, render } from "npm:preact@11.3.0";
-export type { ComponentChildren, VNode } from "npm:preact@11.3.0";
+export { createContext, Fragment, h, options, render } from "npm:preact@11.3.1";
+export type { ComponentChildren, VNode } from "npm:preact@11.3.1";
 export {
   useContext,
   useEffect,
@@ -8,4 +8,4 @@ export {
   useMemo,
   useRef,
   useState,
-} from "npm:preact@11.3.0/hooks";
+} from "npm:preact@11.3.1/hooks";

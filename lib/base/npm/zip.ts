@@ -3,4 +3,4 @@ export {
   type FileEntry as ZipFileEntry,
   Reader as ZipInput,
   ZipReader,
-} from "npm:@zip.js/zip.js@2.25.1/lib/zip-core-custom.js";
+} from "npm:@zip.js/zip.js@2.54.0/lib/zip-core-custom.js";

@@ -67,7 +67,7 @@ Deno.test("commands that call gcheck elsewhere are recognized by their arguments
     "ssh web gcheck -file nginx.json check",
     "docker exec web /usr/local/bin/gcheck -file nginx.json check",
     "watch -n5 gcheck\u00a0check",
-    "node npx deno@2.9.6 task gcheck -file nginx.json",
+    "node npx deno@2.9.11 task gcheck -file nginx.json",
     "deno run --quiet -P=gcheck cli.ts -file nginx.json",
   ];
   const others = ["vim gcheck.md nginx", "nginx -c /etc/gcheck/nginx.conf", "logger gchecknginx"];

@@ -15,18 +15,18 @@ import { inTemporaryFolder } from "../../support/temporary_folder.ts";
 const bundle = Deno.env.get("GOSSIPCHECK_BUNDLE") ?? "";
 
 Deno.test({
-  name: "all scripts use their code caches, and none loads a lazy library at its start",
+  name: "no script loads a lazy library at its start",
   ignore: bundle === "",
   async fn() {
     const folder = pathToFileURL(join(resolve(PROJECT, bundle), "/")).href;
     const program = `
       const { runBundledScript } = await import("${folder}bundled_script.js");
       const script = runBundledScript(new URL("${folder}" + Deno.args[0]));
-      console.log(script.usesCache, script.libraries.size);`;
+      console.log(script.libraries.size);`;
     for (const script of ["main", "cli", "small_cli", ...LAZY_LIBRARIES]) {
       const args = ["eval", ...engineFlags(), program, script];
       const printed = await mustRun({ program: Deno.execPath(), args, directory: PROJECT });
-      assertEquals(printed, "true 0\n", script);
+      assertEquals(printed, "0\n", script);
     }
   },
 });

@@ -41,7 +41,7 @@ const MAKE_PROXY = `
   install -d /etc/ssl/certs
   cat $root/data/caddy/pki/authorities/local/root.crt >>/etc/ssl/certs/ca-certificates.crt
   tar c -C $root . | docker import -c 'ENV XDG_DATA_HOME=/data' -c 'CMD ["/bin/sh", "-c", \\
-    "cat /options /etc/caddy/Caddyfile >/Caddyfile; exec ${CADDY} run --config /Caddyfile"]' - caddy:2.10
+    "cat /options /etc/caddy/Caddyfile >/Caddyfile; exec ${CADDY} run --config /Caddyfile"]' - caddy:2.11
   echo '127.0.0.1 shop.example.com' >>/etc/hosts`;
 
 /** Boots the server. `/site` has the example roles, and the files of the secrets. */

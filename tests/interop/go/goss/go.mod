@@ -4,6 +4,7 @@ go 1.27.0
 
 require (
 	github.com/Masterminds/sprig/v3 v3.3.0
+	// The versions that Goss uses: they are the oracle of the matcher xml, and newer ones answer differently.
 	github.com/antchfx/xmlquery v1.5.1
 	github.com/antchfx/xpath v1.3.6
 	github.com/goss-org/goss v0.4.9
