@@ -237,7 +237,7 @@ export const OUTPUT_CASES: Readonly<Record<string, OutputCase>> = {
       state: "alive",
       tags: {},
       runsGossipcheck: true,
-      version: "0.13.1",
+      version: "0.14.1",
       degraded: "udp",
       self: false,
     },
