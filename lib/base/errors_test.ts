@@ -3,16 +3,19 @@ import { assertEquals } from "@std/assert";
 import * as errors from "./errors.ts";
 
 Deno.test("each exit code is the one that the documents give", () => {
-  assertEquals({ ...errors.EXIT_CODE }, {
-    ok: 0,
-    failed: 1,
-    usage: 2,
-    unanswered: 3,
-    unreachable: 4,
-    identity: 5,
-    interrupted: 130,
-    terminated: 143,
-  });
+  assertEquals(
+    { ...errors.EXIT_CODE },
+    {
+      ok: 0,
+      failed: 1,
+      usage: 2,
+      unanswered: 3,
+      unreachable: 4,
+      identity: 5,
+      interrupted: 130,
+      terminated: 143,
+    },
+  );
 });
 
 Deno.test("an error ends a program with the status of its class", () => {

@@ -73,10 +73,14 @@ function of<T>(codec: Codec<T>, ...pairs: readonly (readonly [T, ValueType])[]):
 }
 
 const FORMS: Readonly<Record<string, ReturnType<typeof of>>> = {
-  text: of(text({ max: 6 }), ["", ""], ["abcdef", "abcdef"], ["ééé", "ééé"], ["é🦕", "é🦕"], [
-    "€€",
-    "€€",
-  ]),
+  text: of(
+    text({ max: 6 }),
+    ["", ""],
+    ["abcdef", "abcdef"],
+    ["ééé", "ééé"],
+    ["é🦕", "é🦕"],
+    ["€€", "€€"],
+  ),
   count: of(count(), [0, 0], [2 ** 53 - 1, 2 ** 53 - 1]),
   number: of(number, [1.5, 1.5], [-3, -3], [2 ** 60, 2 ** 60]),
   boolean: of(boolean, [true, true], [false, false]),
@@ -90,11 +94,11 @@ const FORMS: Readonly<Record<string, ReturnType<typeof of>>> = {
   checked: of(even, [4, 4]),
   mapped: of(hex, ["ff00", Uint8Array.of(0xff, 0)]),
   list: of(list(count(), 2), [[], []], [[1, 2], [1, 2]]),
-  dictionary: of(dictionary(count()), [{}, {}], [{ a: 1, "ü.b": 2, constructor: 3 }, {
-    a: 1,
-    "ü.b": 2,
-    constructor: 3,
-  }]),
+  dictionary: of(
+    dictionary(count()),
+    [{}, {}],
+    [{ a: 1, "ü.b": 2, constructor: 3 }, { a: 1, "ü.b": 2, constructor: 3 }],
+  ),
   record: of(
     record<Point>(POINT),
     [{ x: 1, y: 2 }, { x: 1, y: 2 }],

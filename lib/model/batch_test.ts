@@ -238,10 +238,10 @@ Deno.test("a batch that expires before its issue, or at it, is refused", () => {
   for (const expiresAtMs of [1, issuedAtMs - 1, issuedAtMs]) {
     const content = encodeBatchContent({ ...FULL, expiresAtMs });
     const error = assertThrows(() => decodeBatchContent(content), WireError);
-    assertEquals([error.reason, error.message], [
-      "malformed",
-      `a batch: batch ${ID} expires before it is issued`,
-    ]);
+    assertEquals(
+      [error.reason, error.message],
+      ["malformed", `a batch: batch ${ID} expires before it is issued`],
+    );
   }
   for (const expiresAtMs of [0, issuedAtMs + 1, MAX_MS]) {
     const content = encodeBatchContent({ ...FULL, expiresAtMs });
@@ -276,10 +276,13 @@ Deno.test("content, its signature and what holds both are bounded", () => {
   assertEquals(padded(room).length, BATCH_CONTENT_MAX_BYTES);
   assertEquals(decodeBatchContent(padded(room)), PLAIN);
   const error = assertThrows(() => decodeBatchContent(padded(room + 1)), WireError);
-  assertEquals([error.reason, error.message], [
-    "too_large",
-    `a batch is ${BATCH_CONTENT_MAX_BYTES + 1} bytes long; maximum ${BATCH_CONTENT_MAX_BYTES}`,
-  ]);
+  assertEquals(
+    [error.reason, error.message],
+    [
+      "too_large",
+      `a batch is ${BATCH_CONTENT_MAX_BYTES + 1} bytes long; maximum ${BATCH_CONTENT_MAX_BYTES}`,
+    ],
+  );
   const content = encodeBatchContent(FULL);
   const address: ValueType = [Uint8Array.of(192, 0, 2, 1), 3505];
   const none = new Uint8Array(0);

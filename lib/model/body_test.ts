@@ -111,10 +111,13 @@ Deno.test("a body is as long as its bound and no longer", () => {
   assertEquals(padding(room).length, BATCH_BODY_MAX_BYTES);
   assertEquals(decodeBody(padding(room)).type, "checks");
   const error = assertThrows(() => decodeBody(padding(room + 1)), WireError);
-  assertEquals([error.reason, error.message], [
-    "too_large",
-    `a batch's body is ${BATCH_BODY_MAX_BYTES + 1} bytes long; maximum ${BATCH_BODY_MAX_BYTES}`,
-  ]);
+  assertEquals(
+    [error.reason, error.message],
+    [
+      "too_large",
+      `a batch's body is ${BATCH_BODY_MAX_BYTES + 1} bytes long; maximum ${BATCH_BODY_MAX_BYTES}`,
+    ],
+  );
 });
 
 Deno.test("a body of no known type is unreadable, and the node says why", () => {
@@ -140,11 +143,10 @@ Deno.test("a body of no known type is unreadable, and the node says why", () => 
 
 Deno.test("a summary names the checks, or the step of a change of keys and not its key", () => {
   const cases: [BatchBody, BodySummary][] = [
-    [{ type: "checks", checks: CHECKS }, {
-      type: "checks",
-      names: ["resolv", "later"],
-      hasActions: true,
-    }],
+    [
+      { type: "checks", checks: CHECKS },
+      { type: "checks", names: ["resolv", "later"], hasActions: true },
+    ],
     ...BODIES.keys.map((body): [BatchBody, BodySummary] => [
       body,
       { type: "keys", step: body.operation.type },

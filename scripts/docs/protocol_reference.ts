@@ -22,12 +22,11 @@ import { fieldTable, interfacesIn, sourceOf, table } from "./references.ts";
 export function swimReference(): string {
   const declared = interfacesIn("lib/gossip/wire/messages.ts");
   const rows = Object.entries<readonly WireMessage[]>(SAMPLES).map(([type, samples]): string[] => {
-    const { comment = "" } = declared.find(({ properties: [first] }) =>
-      first?.name === "type" && first.type === JSON.stringify(type)
-    ) ?? {};
-    const [fields = ""] = samples.map(fieldsOf).sort((one, other) =>
-      other.length - one.length
-    );
+    const { comment = "" } =
+      declared.find(({ properties: [first] }) =>
+        first?.name === "type" && first.type === JSON.stringify(type)
+      ) ?? {};
+    const [fields = ""] = samples.map(fieldsOf).sort((one, other) => other.length - one.length);
     const number = MESSAGE_TYPE[type as WireMessage["type"]];
     return [String(number), `\`${type}\``, fields, comment];
   });
@@ -153,11 +152,14 @@ export function versionsReference(): string {
   const [, content] = /"gossipcheck batch (\d+)"/.exec(sourceOf("lib/model/batch.ts")) ?? [];
   if (content === undefined) throw new Error("lib/model/batch.ts names no version of a batch");
   const { min, max } = NODE_PROTOCOL;
-  return table(["format", "version"], [
-    ["layout of the state", String(LAYOUT_VERSION)],
-    ["protocol between members", `${max}; older members can use versions from ${min} on`],
-    ["protocol between `gcheck` and its daemon", String(CLIENT_PROTOCOL_VERSION)],
-    ["content of a batch, which a signature covers", content],
-    ["memberlist's protocol", String(PROTOCOL_VERSIONS.current)],
-  ]);
+  return table(
+    ["format", "version"],
+    [
+      ["layout of the state", String(LAYOUT_VERSION)],
+      ["protocol between members", `${max}; older members can use versions from ${min} on`],
+      ["protocol between `gcheck` and its daemon", String(CLIENT_PROTOCOL_VERSION)],
+      ["content of a batch, which a signature covers", content],
+      ["memberlist's protocol", String(PROTOCOL_VERSIONS.current)],
+    ],
+  );
 }

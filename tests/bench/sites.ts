@@ -75,12 +75,15 @@ async function measure(
     Deno.writeTextFileSync(`${files}/site-${index}.yaml`, file);
   }
   const { program, args, environment, ...line } = commandOf("gcheck", ["-cluster=all", "status"]);
-  const { code, stdout, stderr } = await runCommand({
-    ...line,
-    program: TIME,
-    args: ["--quiet", "--format=%e %U %S %M", program, ...args],
-    environment: { ...environment, XDG_CONFIG_HOME: folder },
-  }, { timeoutMs: 300_000 });
+  const { code, stdout, stderr } = await runCommand(
+    {
+      ...line,
+      program: TIME,
+      args: ["--quiet", "--format=%e %U %S %M", program, ...args],
+      environment: { ...environment, XDG_CONFIG_HOME: folder },
+    },
+    { timeoutMs: 300_000 },
+  );
   const members = clusters * MEMBERS;
   assertEquals(code, 1, stdout.slice(-2_000) + stderr);
   assertMatch(

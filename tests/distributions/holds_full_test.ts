@@ -42,8 +42,8 @@ for (const [tool, { make, install, hold, holds, root }] of Object.entries(TOOLS)
     await host.sh(`${make}
       make broken 1 'Requires: nothing'; make base 1; for version in 1 2 3; do make my-agent $version; done
       make my-agent 2.5 'Requires: base ${
-      tool.startsWith("apt") ? "(>= 2)" : ">= 2"
-    }'; finish; ${install} base; make base 2; finish`);
+        tool.startsWith("apt") ? "(>= 2)" : ">= 2"
+      }'; finish; ${install} base; make base 2; finish`);
     const patch = await startDaemon(host);
     const agent = (fields, expected, ...flags) =>
       assertRole(host, { agent: named("my-agent", fields) }, expected, flags);

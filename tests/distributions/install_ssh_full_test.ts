@@ -54,8 +54,8 @@ containerTest("install-ssh.sh copes with the shells and sudos of servers", async
       ln -sf /usr/bin/${sudo} /usr/local/bin/sudo
       echo 'Defaults ${defaults ?? "use_pty"}
         admin ALL=(ALL) ${
-      needsPassword ? "" : "NOPASSWD:"
-    } ALL' | install -m 440 /dev/stdin /etc/sudoers`);
+          needsPassword ? "" : "NOPASSWD:"
+        } ALL' | install -m 440 /dev/stdin /etc/sudoers`);
   const command = `/clone/scripts/install-ssh.sh admin@localhost join admin@localhost "$FLAG" ` +
     "-trusted-keys /root/.ssh/id_ed25519.pub";
 

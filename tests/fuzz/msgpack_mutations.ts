@@ -73,15 +73,16 @@ export function msgpackMutations(
 ): readonly Mutation[] {
   const ofSamples = new Map(samples.map((bytes) => [bytes, valuesOf(bytes, start)]));
   const valuesIn = (bytes: Uint8Array) => ofSamples.get(bytes) ?? valuesOf(bytes, start);
-  const onValue = (
-    change: (
-      edit: { bytes: Uint8Array; value: Value; random: Parameters<Mutation>[1] },
-    ) => Uint8Array,
-  ): Mutation =>
-  (bytes, random) => {
-    const values = valuesIn(bytes);
-    return values.length === 0 ? bytes : change({ bytes, value: random.pick(values), random });
-  };
+  const onValue =
+    (
+      change: (
+        edit: { bytes: Uint8Array; value: Value; random: Parameters<Mutation>[1] },
+      ) => Uint8Array,
+    ): Mutation =>
+    (bytes, random) => {
+      const values = valuesIn(bytes);
+      return values.length === 0 ? bytes : change({ bytes, value: random.pick(values), random });
+    };
   return [
     onValue(({ bytes, value, random }) =>
       replaced(bytes, { value, inserted: random.pick(STRANGE) })

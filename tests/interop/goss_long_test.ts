@@ -19,11 +19,10 @@ file: {"/{{.Env.STAGE}}/{{.Vars.name}}": {exists: true}}
     const environment = { ...line.environment, STAGE: "live" };
     const { stdout, stderr } = await runCommand({ ...line, environment }, { input });
     const found = stdout.trim().split("\n").map((text) => JSON.parse(text));
-    assertEquals([stderr, ...found.map(({ check, reason }) => [check, reason])], [
-      "",
-      ["user root", undefined],
-      ["file /live/app", "/live/app does not exist"],
-    ]);
+    assertEquals(
+      [stderr, ...found.map(({ check, reason }) => [check, reason])],
+      ["", ["user root", undefined], ["file /live/app", "/live/app does not exist"]],
+    );
   }));
 
 /** Runs `local-check` in a folder; returns its exit code, its results and its stderr. */

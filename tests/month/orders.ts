@@ -34,11 +34,11 @@ const FILES = {
   "checks/orders.yaml": `
 client: { type: package, name: postgresql-client-15, repair: true }
 orders program: ${
-    file("/usr/local/bin/orders", 'source: ../files/orders, mode: "0755", depends_on: client')
-  }
+  file("/usr/local/bin/orders", 'source: ../files/orders, mode: "0755", depends_on: client')
+}
 orders unit: ${
-    file("/etc/systemd/system/orders.service", 'source: ../files/orders.service, mode: "0644"')
-  }
+  file("/etc/systemd/system/orders.service", 'source: ../files/orders.service, mode: "0644"')
+}
 orders login: ${file("/etc/orders.env", 'template: ../files/orders.env, mode: "0600"')}
 program: { type: service, name: orders, running: true, enabled: true, repair: true, restart_after: "orders *" }
 query: { type: http, url: "http://127.0.0.1:9000/", retry: { attempts: 3 }, depends_on: program }`,

@@ -133,11 +133,10 @@ containerTest("apt is reviewed with its settings and its index", async (host, te
   await test.step("patch -security names the pin that keeps a fix back", async () => {
     const file = "/etc/apt/preferences.d/keep";
     for (
-      const [packages, pin, priority] of [["to* other", "version 1", 1001], [
-        "tool",
-        "version 2",
-        -1,
-      ]]
+      const [packages, pin, priority] of [
+        ["to* other", "version 1", 1001],
+        ["tool", "version 2", -1],
+      ]
     ) {
       const record = (name) => `Package: ${name}\nPin: ${pin}\nPin-Priority: ${priority}\n`;
       await write("/etc/apt/preferences", record("another"));

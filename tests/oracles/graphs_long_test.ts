@@ -155,12 +155,14 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     async () => {
       const readLimits = async (check: string) =>
         (await readLines(check)).map(({ thresholds }) => thresholds.map(({ high }) => high));
-      assertEquals([await readLimits("queue"), await readLimits("ports")], [[[70], [80]], [
-        [],
-        [],
-      ]]);
-      const count =
-        async () => [(await readLines("balance")).length, (await readLines("key")).length];
+      assertEquals(
+        [await readLimits("queue"), await readLimits("ports")],
+        [[[70], [80]], [[], []]],
+      );
+      const count = async () => [
+        (await readLines("balance")).length,
+        (await readLines("key")).length,
+      ];
       assertEquals(await count(), [2, 2]);
       await schedule(true);
       await until(async () => assertEquals(await count(), [0, 0]));

@@ -167,18 +167,23 @@ containerTest("the repairs of services name all units that they change", async (
     paused: service("paused", { masked: false }),
   };
   const refused = { base: service("base", off), cups: service("cups", off) };
-  await assertRole(host, { ...role, ...refused, new: service("new") }, {
-    db: "would stop db (and with it front.service, web.service)",
-    printer: "would disable printer (and with it printer.socket)",
-    shop: "would disable shop, stop shop",
-    loud: "would disable loud, stop loud, mask loud",
-    later: "would mask later",
-    template: "would mask swap@",
-    paused: "would unmask paused",
-    base: /^refused: gossipcheck.service would stop with that/,
-    cups: /^refused: cups.socket can start it again/,
-    new: "would start new (and with it helper.service; which stops old.service)",
-  }, ["-dry-run"]);
+  await assertRole(
+    host,
+    { ...role, ...refused, new: service("new") },
+    {
+      db: "would stop db (and with it front.service, web.service)",
+      printer: "would disable printer (and with it printer.socket)",
+      shop: "would disable shop, stop shop",
+      loud: "would disable loud, stop loud, mask loud",
+      later: "would mask later",
+      template: "would mask swap@",
+      paused: "would unmask paused",
+      base: /^refused: gossipcheck.service would stop with that/,
+      cups: /^refused: cups.socket can start it again/,
+      new: "would start new (and with it helper.service; which stops old.service)",
+    },
+    ["-dry-run"],
+  );
   assertMatch((await assertRole(host, role, /^repaired/)).db, /stopped db \(and with it front/);
   await assertRole(host, role, "pass");
   await host.sh(

@@ -31,9 +31,11 @@ function makeEdit(seed: number) {
   const rule = random.pick([{ line: `${key} = new`, replaces: pattern }, { absent: pattern }]);
   const texts = [...splitLines(before).map(({ text }) => text), `${key} = new`];
   const matches = new Map([[pattern, new Set(texts.filter((text) => text.match(pattern)))]]);
-  const { bytes: after, obstacle } = edit([{ section, ...rule }], { bytes: before, matches }, {
-    format,
-  });
+  const { bytes: after, obstacle } = edit(
+    [{ section, ...rule }],
+    { bytes: before, matches },
+    { format },
+  );
   return { seed, format, before, after, obstacle, section, key, rule };
 }
 

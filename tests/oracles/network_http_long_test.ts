@@ -10,10 +10,10 @@ events {}
 http {
   access_log off; root $PWD; default_type text/plain;
   ${
-  ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path .;`).join(
-    " ",
-  )
-}
+    ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path .;`).join(
+      " ",
+    )
+  }
   ssl_protocols TLSv1.2 TLSv1.3; ssl_certificate web.crt; ssl_certificate_key web.key;
   server {
     listen 80; listen 81; listen 443 ssl; listen [::1]:80;

@@ -122,10 +122,11 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
     }
     await audit(page);
     for (
-      const [text, check] of [["rule_217", "rule_217"], ["rule*218", "rule_218"], [
-        "refused by",
-        CHECK,
-      ]]
+      const [text, check] of [
+        ["rule_217", "rule_217"],
+        ["rule*218", "rule_218"],
+        ["refused by", CHECK],
+      ]
     ) {
       await page.getByRole("searchbox").fill(text!);
       await page.keyboard.press("Enter");

@@ -109,8 +109,10 @@ containerTest("package agrees with dpkg on states, names and versions", async (c
     ...["g++", "g+*", "Server", "*8.?", "php?", "php8.[!12]", "php8.[!1]"],
   ];
   const query = (name: string) => `dpkg-query -W -f '\${Status}\\n' '${name}' | grep ' installed'`;
-  const order = (one: string, other: string) =>
-    `if dpkg --compare-versions ${one} lt ${other}; then echo -1
+  const order = (
+    one: string,
+    other: string,
+  ) => `if dpkg --compare-versions ${one} lt ${other}; then echo -1
     elif dpkg --compare-versions ${one} eq ${other}; then echo 0; else echo 1; fi`;
   const audit = await container.sh("dpkg --audit || true");
   await assertRows(container, [

@@ -105,17 +105,22 @@ Deno.test(`Prometheus discovers and scrapes three daemons${because}`, { ignore }
     });
 
   await t.step("each member is up, with its name and its tags", async () => {
-    await expect("up", ["node", "instance", "tag_rack_id"], [
-      `n0 127.0.0.1:${ports[0]} r "0" 1`,
-      `n1 127.0.0.1:${ports[1]} r "1" 1`,
-      `n2 ${secure} r "2" 1`,
-    ]);
+    await expect(
+      "up",
+      ["node", "instance", "tag_rack_id"],
+      [
+        `n0 127.0.0.1:${ports[0]} r "0" 1`,
+        `n1 127.0.0.1:${ports[1]} r "1" 1`,
+        `n2 ${secure} r "2" 1`,
+      ],
+    );
     assertEquals((await ask("targets")).activeTargets.length, 3);
     await expect("sum by (check) (gcheck_check_success)", ["check"], ["motd 3", "space 3"]);
-    await expect("count by (name, unit) (gcheck_check_value)", ["name", "unit"], [
-      "free bytes 3",
-      "free_percent ratio 3",
-    ]);
+    await expect(
+      "count by (name, unit) (gcheck_check_value)",
+      ["name", "unit"],
+      ["free bytes 3", "free_percent ratio 3"],
+    );
     await expect('gcheck_members{node="n0"} > 0', ["state"], ["alive 3"]);
     await expect('ALERTS{alertstate="firing"}', ["alertname"], []);
   });
@@ -140,11 +145,15 @@ Deno.test(`Prometheus discovers and scrapes three daemons${because}`, { ignore }
       const target = activeTargets.find(({ labels }) => labels.node === "n2");
       assertEquals(target.discoveredLabels.__meta_gossipcheck_state, "failed");
     });
-    await expect('ALERTS{alertstate="firing"}', ["alertname", "node", "severity"], [
-      "GossipcheckCheckFailing n0 critical 1",
-      "GossipcheckNodeDown n2 critical 1",
-      "GossipcheckRepairFailed n0 warning 1",
-    ]);
+    await expect(
+      'ALERTS{alertstate="firing"}',
+      ["alertname", "node", "severity"],
+      [
+        "GossipcheckCheckFailing n0 critical 1",
+        "GossipcheckNodeDown n2 critical 1",
+        "GossipcheckRepairFailed n0 warning 1",
+      ],
+    );
     await expect("gcheck_notifications_sent_total > bool 0", ["node", "receiver"], ["n0 ops 1"]);
   });
 

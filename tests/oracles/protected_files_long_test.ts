@@ -32,12 +32,16 @@ containerTest("repairs of keys, links and immutable files", async (host, test) =
     await writeRole("keys", role);
     const plan = await gcheck("plan /keys.json -nodes *");
     assertEquals([...new Set(plan.match(/\w+(?= without any SSH key)/g))], ["anna", "bert"], plan);
-    await assertRole(host, { ...role, toor: user("toor") }, {
-      anna: /^repaired: left anna without any SSH key, removed key SHA256/,
-      bert: /^repaired: left bert/,
-      carl: "pass",
-      toor: "refused: a repair never removes the last key of a user with the id of root",
-    });
+    await assertRole(
+      host,
+      { ...role, toor: user("toor") },
+      {
+        anna: /^repaired: left anna without any SSH key, removed key SHA256/,
+        bert: /^repaired: left bert/,
+        carl: "pass",
+        toor: "refused: a repair never removes the last key of a user with the id of root",
+      },
+    );
     assertEquals(await host.sh("cd /home; grep -rl ssh-ed25519 ."), "./toor/.ssh/authorized_keys");
   });
 

@@ -264,10 +264,13 @@ containerTest(
                 shell: pick("/bin/sh", "/usr/sbin/nologin"),
                 home: `/home/${seed}/${text}${slot}`,
               }),
-              ...pick({}, {
-                ssh_keys: [pick(...keys), ...some(...keys)],
-                ...maybe({ only_these_keys: true }),
-              }),
+              ...pick(
+                {},
+                {
+                  ssh_keys: [pick(...keys), ...some(...keys)],
+                  ...maybe({ only_these_keys: true }),
+                },
+              ),
             }),
           },
           {
@@ -290,11 +293,10 @@ containerTest(
             type: "file_exists",
             path: `/srv/l${slot}`,
             ...orAbsent(
-              pick({ linked_to: pick("/etc", "..") }, {
-                linked_to: text,
-                follow: false,
-                ...owners(),
-              }),
+              pick(
+                { linked_to: pick("/etc", "..") },
+                { linked_to: text, follow: false, ...owners() },
+              ),
             ),
           },
           {
@@ -374,10 +376,14 @@ containerTest(
     systemctl start shop`);
     await startDaemon(host);
     for (const [port, outcome] of [[2, /^repaired/], ["bad", /^fail/]]) {
-      await assertRole(host, {
-        file: { type: "json", path: "/etc/shop.json", values: { port } },
-        runs: { type: "service", name: "shop", running: true, restart_after: "file" },
-      }, { file: outcome, runs: /./ });
+      await assertRole(
+        host,
+        {
+          file: { type: "json", path: "/etc/shop.json", values: { port } },
+          runs: { type: "service", name: "shop", running: true, restart_after: "file" },
+        },
+        { file: outcome, runs: /./ },
+      );
       assertEquals(
         await host.sh("cmp /loaded /etc/shop.json; cat /loaded; systemctl is-active shop"),
         '{ "port" : 2 }\nactive',

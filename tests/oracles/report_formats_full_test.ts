@@ -150,14 +150,17 @@ Deno.test("report formats are read by their parsers", { ignore: missing.length >
     });
     const { code, stdout } = await local("prometheus", `-file=${measuring}`);
     const found = stdout.matchAll(/^gcheck_check_value.*name="(\w+)",unit="(\w*)"\} [\d.e-]+$/gm);
-    assertEquals([code, Array.from(found, ([, name, unit]) => `${name} ${unit}`)], [0, [
-      "free bytes",
-      "free_percent ratio",
-      "available bytes",
-      "available_percent ratio",
-      "load5 ",
-      "latency seconds",
-    ]]);
+    assertEquals(
+      [code, Array.from(found, ([, name, unit]) => `${name} ${unit}`)],
+      [0, [
+        "free bytes",
+        "free_percent ratio",
+        "available bytes",
+        "available_percent ratio",
+        "load5 ",
+        "latency seconds",
+      ]],
+    );
   });
 
   await t.step("after a repair, the value is the one that passed", async () => {
@@ -176,10 +179,10 @@ Deno.test("report formats are read by their parsers", { ignore: missing.length >
     const args = ["--unsafe", ...["table", "autolink", "strikethrough"].flatMap((e) => ["-e", e])];
     const html = await mustRun({ program: "cmark-gfm", args }, { input: stdout });
     const tags = new Set(Array.from(html.matchAll(/<(\w+)/g), ([, tag]) => tag));
-    assertEquals([code, [...tags].join(" ")], [
-      1,
-      "p strong table thead tr th tbody td ul li pre code",
-    ]);
+    assertEquals(
+      [code, [...tags].join(" ")],
+      [1, "p strong table thead tr th tbody td ul li pre code"],
+    );
     const unescaped = (text: string) =>
       text.replace(
         /&(lt|gt|quot|amp);/g,

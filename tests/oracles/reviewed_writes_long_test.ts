@@ -131,10 +131,13 @@ containerTest("a socket is judged by its state", async (host, test) => {
     // The service accepts nothing, so each connection starts it again at once.
     await host.sh(`systemd-run -q --unit=clients bash -c \\
       'for i in $(seq 3000); do : <>/dev/tcp/127.0.0.1/7101; : <>/dev/tcp/127.0.0.1/7201; sleep 0.01; done' 2>&1`);
-    await expect({
-      file: unit("busy.socket", `${listen("127.0.0.1:7101")}\nListenStream=127.0.0.1:7102`),
-      socket: service("busy.socket", { restart_after: "file" }),
-    }, { file: /^repaired/, socket: /^pass/ });
+    await expect(
+      {
+        file: unit("busy.socket", `${listen("127.0.0.1:7101")}\nListenStream=127.0.0.1:7102`),
+        socket: service("busy.socket", { restart_after: "file" }),
+      },
+      { file: /^repaired/, socket: /^pass/ },
+    );
     await host.sh("systemctl stop clients; systemctl is-active busy.service");
     await assertPorts(71, [7101, 7102]);
     await assertPorts(72, [7201]);
@@ -181,11 +184,14 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
   });
 
   await test.step("a service is rolled back with all the files that it subscribes to", async () => {
-    await expect({
-      conf: file("/web.conf", "new"),
-      typo: unit("job.timer", timer("03.30")),
-      web: service("web", { restart_after: ["conf", "typo"] }),
-    }, { conf: /^fail.*undone/, typo: /^fail.*undone/, web: /^pass/ });
+    await expect(
+      {
+        conf: file("/web.conf", "new"),
+        typo: unit("job.timer", timer("03.30")),
+        web: service("web", { restart_after: ["conf", "typo"] }),
+      },
+      { conf: /^fail.*undone/, typo: /^fail.*undone/, web: /^pass/ },
+    );
     await host.sh("test ! -e /web.conf && systemctl is-active web");
     assertMatch(await show("NextElapseUSecRealtime", "job.timer"), /\d/);
   });
@@ -193,10 +199,10 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
   await test.step("apt gets its old sources back", async () => {
     await host.sh(`echo '${source("old")}' >${SOURCES}/old.list`);
     const twice = file(`${SOURCES}/new.list`, source("new"));
-    await expect({
-      twice,
-      agent: { type: "package", name: "dpkg", depends_on: "twice" },
-    }, { twice: /^fail.*undone: apt rejects/, agent: /^skipped/ });
+    await expect(
+      { twice, agent: { type: "package", name: "dpkg", depends_on: "twice" } },
+      { twice: /^fail.*undone: apt rejects/, agent: /^skipped/ },
+    );
     await host.sh(`test ! -e ${SOURCES}/new.list && apt-cache policy`);
     await expect(
       { twice, old: step(`rm ${SOURCES}/old.list`, { depends_on: "twice" }) },

@@ -91,7 +91,9 @@ containerTest(
       echo "deb http://127.0.0.1/ $1 main" >>/etc/apt/sources.list
     }
     ${
-      suites.map((suite) => `suite ${suite} '${stanzas(suite, "Filename: x\nSize: 1")}'`).join("\n")
+      suites.map((suite) => `suite ${suite} '${stanzas(suite, "Filename: x\nSize: 1")}'`).join(
+        "\n",
+      )
     }
     mkdir /repos/flat_1 && cd /repos/flat_1 && cp /repos/dists/one-updates/main/*/Packages .
     printf '%s\\n' SHA256: " $(sha256sum <Packages | cut -c -64) $(wc -c <Packages) Packages" >Release
@@ -164,8 +166,8 @@ const RPM_REPOSITORIES = `${USE_RPM} ${MAKE_PACKAGES}
   make_rpm plain 1-1 >>list && mv $(make_rpm plain 2-1) $(make_rpm superseded 3-1) extra
   rpm -i $(cat list)
   echo '<updates>${
-  ["fixed", "superseded", "held", "current"].map((name) => advisory(name, "security")).join("")
-}${advisory("bugfix", "bugfix")}</updates>' >updateinfo.xml
+    ["fixed", "superseded", "held", "current"].map((name) => advisory(name, "security")).join("")
+  }${advisory("bugfix", "bugfix")}</updates>' >updateinfo.xml
   createrepo_c fixes && createrepo_c extra && modifyrepo_c updateinfo.xml fixes/repodata
   repository() { printf '%s\\n' "[$1]" name=$1 baseurl=$2/$1 gpgcheck=0 enabled=$3; }
   cp -r extra local

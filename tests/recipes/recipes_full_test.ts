@@ -49,8 +49,8 @@ containerTest("sshd may listen only on some addresses", async (host) => {
   await addClient(host);
   await host.sh(`${install("openssh-server")}
     printf 'ListenAddress %s\\n' ${
-    ADDRESSES.join(" ")
-  } >>/etc/ssh/sshd_config; systemctl restart ssh`);
+      ADDRESSES.join(" ")
+    } >>/etc/ssh/sshd_config; systemctl restart ssh`);
   await trySshd(host, {});
 }, BARE);
 
@@ -194,9 +194,10 @@ containerTest(
     await save(host, `${SECRETS}/db_b`, "new");
     assertEquals((await assertPasses(host, recipe)).repaired, ["shop_b can log in"]);
     const works = (...login) => succeeds(host, psql(...login, "INSERT INTO orders VALUES (1)"));
-    assertEquals([await works("a", "a"), await works("b", "b"), await works("b", "new")], [
-      ...[true, false, true],
-    ]);
+    assertEquals(
+      [await works("a", "a"), await works("b", "b"), await works("b", "new")],
+      [...[true, false, true]],
+    );
   },
   BARE,
 );

@@ -24,8 +24,8 @@ for (const tool of ["apt-get", "dnf"]) {
       make old 1; install_now old; make new 1 'Conflicts: old'
       for step in 1 2; do
         make core $step; make cli $step "Requires: core ${
-      tool === "dnf" ? "= $step-1" : "(= $step-1)"
-    }"
+          tool === "dnf" ? "= $step-1" : "(= $step-1)"
+        }"
       done; finish`);
     await startDaemon(host);
     await assertRole(host, { agent: named("agent") }, WORKS);
@@ -77,9 +77,12 @@ containerTest("the advice of service works", async (host) => {
       { masked: false, running: true },
     ],
     [service("printer", off), /or add "masked: true"/, { masked: true }],
-    [service("own", off), /name that in "depends_on"$/, { depends_on: "socket" }, {
-      socket: service("own.socket", off),
-    }],
+    [
+      service("own", off),
+      /name that in "depends_on"$/,
+      { depends_on: "socket" },
+      { socket: service("own.socket", off) },
+    ],
     [service("each@"), /name an instance/, { name: "each@a" }],
   ]);
   await host.sh("systemctl is-active hidden");
@@ -94,10 +97,11 @@ containerTest("the advice of service works", async (host) => {
     ...more,
   });
   const own = (verb) => service("gossipcheck", { [`${verb}_after`]: "conf" });
-  await assertRole(host, { conf: conf("a"), own: own("restart") }, {
-    conf: /its own restart; use reload_after, or an action/,
-    own: "pass",
-  });
+  await assertRole(
+    host,
+    { conf: conf("a"), own: own("restart") },
+    { conf: /its own restart; use reload_after, or an action/, own: "pass" },
+  );
   await assertRole(host, { conf: conf("a"), own: own("reload") }, WORKS);
   await assertRole(host, { conf: conf("b", { action: "systemctl restart gossipcheck" }) }, WORKS);
 }, { boot: true });
@@ -111,10 +115,11 @@ containerTest("only a change of a package's files restarts its service", async (
   await startDaemon(host);
   const pid = () => host.sh("systemctl show -P MainPID agent");
   const repair = (fields, ...flags) =>
-    describeRole(host, {
-      agent: named("agent", fields),
-      runs: service("agent", { restart_after: "agent" }),
-    }, { flags });
+    describeRole(
+      host,
+      { agent: named("agent", fields), runs: service("agent", { restart_after: "agent" }) },
+      { flags },
+    );
   const before = await pid();
   assertEquals((await repair({ hold: true }, "-dry-run")).agent, "would hold agent");
   for (const fields of [{ hold: true }, { manual: true }, { hold: false }]) {

@@ -72,10 +72,14 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
         await assertRole(host, { port }, /^fail.*rolled back/);
         await assertPorts(70, [7002]);
       }
-      await assertRole(host, {
-        port: file("hello.socket", listen(7101)),
-        runs: service("held", { restart_after: "port" }),
-      }, { port: /^fail/, runs: "pass" });
+      await assertRole(
+        host,
+        {
+          port: file("hello.socket", listen(7101)),
+          runs: service("held", { restart_after: "port" }),
+        },
+        { port: /^fail/, runs: "pass" },
+      );
       await assertPorts(70, [7002]);
     });
 
@@ -116,20 +120,25 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
         ]
       ) await assertRole(host, { other }, REFUSED);
       for (const runs of [{ restart_after: "port", name: "client" }, { reload_after: "port" }]) {
-        await assertRole(host, { port, runs: service("held", runs) }, {
-          port: REFUSED,
-          runs: "pass",
-        });
+        await assertRole(
+          host,
+          { port, runs: service("held", runs) },
+          { port: REFUSED, runs: "pass" },
+        );
       }
       // systemd has not loaded this edit, so taking it back changes no address.
       await host.sh(`cp /held.socket ${UNITS}`);
       await assertRole(host, { port: file("held.socket", `# a\n${listen(7101, "no")}`) }, /^rep/);
       assertEquals(await show("MainPID", "held"), pid);
       for (const [number, unit] of [[7102, "held.socket"], [7103, "held.service"]]) {
-        await assertRole(host, {
-          port: file("held.socket", listen(number, "no")),
-          runs: service(unit, { restart_after: "port" }),
-        }, { port: /^repaired/, runs: "pass" });
+        await assertRole(
+          host,
+          {
+            port: file("held.socket", listen(number, "no")),
+            runs: service(unit, { restart_after: "port" }),
+          },
+          { port: /^repaired/, runs: "pass" },
+        );
         await assertPorts(71, [number]);
       }
       assertNotEquals(await show("MainPID", "held"), pid);
@@ -188,10 +197,14 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
         systemctl start real; systemctl mask -q real`);
       const unmask = (name) => ({ unit: service(name, { masked: false }) });
       await assertRole(host, unmask("vendor"), /^refused: .*vendor.service.*install a unit file/);
-      await assertRole(host, {
-        file: file("vendor.service", SLEEP),
-        unit: service("vendor", { masked: false, depends_on: "file" }),
-      }, { file: /^repaired/, unit: "pass" });
+      await assertRole(
+        host,
+        {
+          file: file("vendor.service", SLEEP),
+          unit: service("vendor", { masked: false, depends_on: "file" }),
+        },
+        { file: /^repaired/, unit: "pass" },
+      );
       // systemd does not resolve a link to a masked unit that is running.
       await assertRole(host, unmask("other"), /^refused: .*write "name: real.service"/);
       await assertRole(host, unmask("real.service"), "repaired: unmasked real.service");

@@ -19,8 +19,9 @@ const COMMANDS = stepsOf(/```console\n\$ gcheck copy[^`]*```/.exec(README)[0]).s
 const WAIT = { timeoutMs: 120_000, intervalMs: 1_000 };
 
 /** Shell commands that publish a repository of security updates with these package records. */
-const publish = (packages) =>
-  `${writeFile("/security/dists/trixie-security/main/binary-all/Packages", packages)}
+const publish = (
+  packages,
+) => `${writeFile("/security/dists/trixie-security/main/binary-all/Packages", packages)}
   cd /security/dists/trixie-security
   file=main/binary-all/Packages
   printf '%s\\n' 'Origin: Debian' 'Label: Debian-Security' 'Codename: trixie-security' \\

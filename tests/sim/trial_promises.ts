@@ -28,7 +28,7 @@ export const JUDGED_PROMISES: Readonly<Record<string, Precondition>> = {
     bounds.some(({ schedule, maxRepairing = Infinity }) =>
       actions.filter(({ name }) => name.startsWith(`${schedule}/`)).some(({ name, startMs }) =>
         failures.filter((it) => it.check === name && overlaps(it, startMs - 1)).length >
-          maxRepairing
+        maxRepairing
       )
     ),
 };

@@ -39,11 +39,14 @@ async function build(
 ): Promise<string> {
   await using cache = await lockedCache();
   const built = join(cache.path, name);
-  await mustRun({
-    program: "go",
-    args: ["build", "-o", built, what],
-    directory: fromFileUrl(new URL(`../interop/go/${folder}`, import.meta.url)),
-  }, { timeoutMs: 300_000 });
+  await mustRun(
+    {
+      program: "go",
+      args: ["build", "-o", built, what],
+      directory: fromFileUrl(new URL(`../interop/go/${folder}`, import.meta.url)),
+    },
+    { timeoutMs: 300_000 },
+  );
   return built;
 }
 
@@ -56,13 +59,16 @@ export function installSerf(): Promise<string> {
 export async function installGoProgram(path: string, version: string): Promise<string> {
   await using folder = await lockedCache();
   const bin = join(folder.path, `${basename(path)}-${version}`);
-  await mustRun({
-    program: "go",
-    args: ["install", `${path}@${version}`],
-    environment: { GOBIN: bin },
-    // Outside of any module, so that no go.mod changes the version.
-    directory: folder.path,
-  }, { timeoutMs: 600_000 });
+  await mustRun(
+    {
+      program: "go",
+      args: ["install", `${path}@${version}`],
+      environment: { GOBIN: bin },
+      // Outside of any module, so that no go.mod changes the version.
+      directory: folder.path,
+    },
+    { timeoutMs: 600_000 },
+  );
   return join(bin, basename(path));
 }
 

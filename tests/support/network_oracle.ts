@@ -118,12 +118,15 @@ async function compare(folder: string, scene: Scene, rows: readonly Row[]): Prom
   const flags = ["-file", "checks.json", "-output", "jsonl", "local-check"];
   const gcheck = elsewhere(commandOf("gcheck", flags), folder);
   const namespaces = ["--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"];
-  const { code, stderr } = await runCommand({
-    program: "unshare",
-    args: [...namespaces, "sh", "-c", script, "sh", gcheck.program, ...gcheck.args],
-    directory: folder,
-    environment: { ...gcheck.environment, SUPPORT: `${PROJECT}tests/support`, no_proxy: "" },
-  }, { timeoutMs: SCENE_TIMEOUT_MS });
+  const { code, stderr } = await runCommand(
+    {
+      program: "unshare",
+      args: [...namespaces, "sh", "-c", script, "sh", gcheck.program, ...gcheck.args],
+      directory: folder,
+      environment: { ...gcheck.environment, SUPPORT: `${PROJECT}tests/support`, no_proxy: "" },
+    },
+    { timeoutMs: SCENE_TIMEOUT_MS },
+  );
   assertEquals(code, 0, stderr.slice(-3_000));
   const lines = (name: string) => Deno.readTextFileSync(join(folder, name)).match(/.+/g) ?? [];
   const results = lines("results").map((line) => JSON.parse(line)).filter(({ check }) => check);

@@ -38,11 +38,10 @@ testLastRelease("nodes of %s learn a configured id, and keep it", async (release
         const { schedules } = await fleet.json(name, ["schedule", "list"]);
         await fleet.gcheck(name, ["notify", "test"]);
         const { sender, cluster_id } = inbox.bodies("ops").at(-1);
-        assertEquals([sender, cluster_id, schedules.map(({ name }: Json) => name)], [
-          name,
-          ID,
-          expected,
-        ]);
+        assertEquals(
+          [sender, cluster_id, schedules.map(({ name }: Json) => name)],
+          [name, ID, expected],
+        );
       });
     }
   };

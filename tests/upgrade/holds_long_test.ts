@@ -176,12 +176,15 @@ async function assertInEffect(fleet: Fleet, inbox: Inbox): Promise<void> {
   await inbox.told("routed", { "check acknowledged": ["firing"] });
   const status = async (role: string, route: string) =>
     (await callHttp(fleet, "drained", route, { tokenFile: fleet.path(role) })).status;
-  assertEquals([
-    await status("metrics", "GET /metrics"),
-    await status("metrics", "GET /api/v1/status"),
-    await status("operator", "GET /api/v1/status"),
-    await status("check", "POST /api/v1/schedules/web/pause"),
-  ], [200, 403, 200, 403]);
+  assertEquals(
+    [
+      await status("metrics", "GET /metrics"),
+      await status("metrics", "GET /api/v1/status"),
+      await status("operator", "GET /api/v1/status"),
+      await status("check", "POST /api/v1/schedules/web/pause"),
+    ],
+    [200, 403, 200, 403],
+  );
 }
 
 /** The HTTP status of `/readyz` on each node. */

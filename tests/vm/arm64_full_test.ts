@@ -58,10 +58,10 @@ Deno.test(`an ARM64 daemon joins a cluster${missing ? ` (needs ${missing})` : ""
     const motd = { type: "file_equals", path, content: "hello\n", mode: "0640", repair: true };
     const answer = await run({ motd: { ...motd, action_timeout: "3m" } }, signed);
     assertEquals(listStatuses(answer), ["repaired"], JSON.stringify(answer.report.nodes));
-    assertEquals([Deno.readTextFileSync(path), Deno.statSync(path).mode & 0o777], [
-      "hello\n",
-      0o640,
-    ]);
+    assertEquals(
+      [Deno.readTextFileSync(path), Deno.statSync(path).mode & 0o777],
+      ["hello\n", 0o640],
+    );
   });
 
   await step("its client signs a batch for the other member, and it leaves", async () => {

@@ -80,11 +80,10 @@ Deno.test("authentication fails at its limit, and for a connection that is not o
   const [one, two, unknown] = [1, 2, 3].map(() => from("a"));
   limit.accept(one!);
   limit.accept(two!);
-  assertEquals([limit.authenticate(one!), limit.authenticate(one!), limit.authenticate(two!)], [
-    true,
-    true,
-    false,
-  ]);
+  assertEquals(
+    [limit.authenticate(one!), limit.authenticate(one!), limit.authenticate(two!)],
+    [true, true, false],
+  );
   limit.remove(one!);
   assertEquals([limit.authenticate(two!), limit.authenticate(unknown!)], [true, false]);
 });

@@ -100,11 +100,15 @@ Deno.test("a file that is not UTF-8 is refused with the line", () => {
   const message = "the file is not text in UTF-8; save it as UTF-8";
   assertEquals(problems(new Uint8Array([0x7b, 0x0a, 0xc3, 0x28])), [`line 2: ${message}`]);
   for (
-    const [line, bytes] of [[1, [0xc3, 0x28]], [1, [0xff, 0x0a, 0x7d]], [3, [
-      0x0a,
-      0x0a,
-      0x80,
-    ]]] as const
+    const [line, bytes] of [
+      [1, [0xc3, 0x28]],
+      [1, [0xff, 0x0a, 0x7d]],
+      [3, [
+        0x0a,
+        0x0a,
+        0x80,
+      ]],
+    ] as const
   ) {
     assertEquals(problems(Uint8Array.from(bytes)), [`line ${line}: ${message}`]);
   }

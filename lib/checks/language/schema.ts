@@ -31,9 +31,10 @@ export function checkFileSchema(): JsonSchema {
       defaults: {
         description:
           "Default values of variables. They apply if neither the user nor an include sets the variable.",
-        anyOf: [{ type: ["object", "null"], properties: { type: false } }, {
-          $ref: "#/$defs/check",
-        }],
+        anyOf: [
+          { type: ["object", "null"], properties: { type: false } },
+          { $ref: "#/$defs/check" },
+        ],
       },
     },
     additionalProperties: { $ref: "#/$defs/check" },

@@ -22,12 +22,15 @@ const SHA_256 = /^[0-9a-f]{64}$/;
 export const INPUT: Kind<Input> = {
   name: "string, or an object with base64",
   schema: {
-    anyOf: [{ type: "string" }, {
-      type: "object",
-      properties: { base64: { type: "string" } },
-      required: ["base64"],
-      additionalProperties: false,
-    }],
+    anyOf: [
+      { type: "string" },
+      {
+        type: "object",
+        properties: { base64: { type: "string" } },
+        required: ["base64"],
+        additionalProperties: false,
+      },
+    ],
   },
   isSearched: true,
   read(value) {

@@ -22,10 +22,10 @@ Deno.test("text of any length keeps its two ends, and each byte is kept or count
       const output = captured(stdout, stderr);
       for (const { text, end = "", droppedBytes, binary } of [output, shortenOutput(output, 99)]) {
         assert(whole.startsWith(text) && whole.endsWith(end) && (text + end).endsWith(">"));
-        assertEquals([utf8Length(text + end) + droppedBytes, binary], [
-          utf8Length(whole),
-          undefined,
-        ]);
+        assertEquals(
+          [utf8Length(text + end) + droppedBytes, binary],
+          [utf8Length(whole), undefined],
+        );
       }
     }
   }

@@ -161,8 +161,8 @@ const SCRIPT = `
   shown=
   # A template has only a file.
   [ -z "$booted" ] || [ -z "\${unit##*@.*}" ] || shown=$(TZ=UTC systemctl show -p ${
-  SHOWN.join(",")
-} -- "$unit") || exit 1
+    SHOWN.join(",")
+  } -- "$unit") || exit 1
   if [ -n "$shown" ]; then
     printf '%s\\n' "$shown"
     read -r seconds _ </proc/uptime && echo "Uptime=$seconds"

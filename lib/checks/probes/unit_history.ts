@@ -247,8 +247,8 @@ export function listUnitMatches(unit: string): string[] {
 export function printUnitLog(quotedUnit: string, lines: number): string {
   return `journalctl --sync 2>/dev/null
 journalctl -q -o cat --since "@$since" ${
-    listUnitMatches(quotedUnit).join(" ")
-  } 2>/dev/null | tail -n ${lines}`;
+  listUnitMatches(quotedUnit).join(" ")
+} 2>/dev/null | tail -n ${lines}`;
 }
 
 /** Parses the output of `journalctl --output=json`. */

@@ -62,15 +62,17 @@ table("file_exists", { path: "/a" }, { path: "/a", owner: "root" }, [
   [{ absent: true }, { ...both(FILE), isOwnProgram: true }, /never removes gossipcheck/],
 ]);
 
-table("file_equals", { path: "/a", content: "x", mode: "0644" }, {
-  content: Uint8Array.of(1),
-  other: {},
-}, [
-  [{ owner: "app" }, { difference: {} }, ["write /a mode=644 owner=app"]],
-  [{}, { file: FILE }, []],
-  [{ mode: "0600" }, { file: FILE }, ["write /a mode=600"]],
-  [{}, { file: LINK, difference: {} }, ["write /a mode=644 after removal /a"]],
-]);
+table(
+  "file_equals",
+  { path: "/a", content: "x", mode: "0644" },
+  { content: Uint8Array.of(1), other: {} },
+  [
+    [{ owner: "app" }, { difference: {} }, ["write /a mode=644 owner=app"]],
+    [{}, { file: FILE }, []],
+    [{ mode: "0600" }, { file: FILE }, ["write /a mode=600"]],
+    [{}, { file: LINK, difference: {} }, ["write /a mode=644 after removal /a"]],
+  ],
+);
 
 const FOUND = { counts: { add: 1, change: 0, remove: 0 }, lines: [] };
 
@@ -108,10 +110,14 @@ table("service", { name: "a" }, { unit: "a.service", isBooted: true }, [
   [{ name: "b", masked: true }, { ...unit("active"), isInEtc: true }, [
     "systemctl --no-ask-password --quiet --force mask -- b.service",
   ]],
-  [{ enabled: true }, {
-    ...unit("active", { isEnabled: true }),
-    links: { missing: ["new.wants/a.service"], outdated: ["old.wants/a.service"] },
-  }, ["relink-unit a.service old.wants/a.service"]],
+  [
+    { enabled: true },
+    {
+      ...unit("active", { isEnabled: true }),
+      links: { missing: ["new.wants/a.service"], outdated: ["old.wants/a.service"] },
+    },
+    ["relink-unit a.service old.wants/a.service"],
+  ],
   [{}, { ...unit("active"), dead: { holder: "b.service" } }, /while b.service runs/],
   [{ running: false }, unit("activating"), [systemctl("stop")]],
   [{ running: false }, { ...unit("inactive"), triggers: "a.socket can start it" }, /a.socket/],
@@ -129,13 +135,12 @@ Deno.test("the words of a plan name what else it changes, and what cannot work",
       undefined,
     );
   const user = (fields: object, seen: object, before = PRESENT) =>
-    words("user", { name: "app", ...fields }, {
-      user: APP,
-      ownIds: [],
-      groups: [],
-      knownGroups: [],
-      ...seen,
-    }, before);
+    words(
+      "user",
+      { name: "app", ...fields },
+      { user: APP, ownIds: [], groups: [], knownGroups: [], ...seen },
+      before,
+    );
   const fstab = "x /a ext4 noauto,ro\ny /a xfs rw\n";
   const typo = [{ groups: ["sudoo"] }, { otherGroups: ["sudo"] }] as const;
   assertEquals([

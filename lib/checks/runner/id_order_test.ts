@@ -33,9 +33,14 @@ Deno.test("the order of ids forms no cycle, also with the group of a service", (
     const random = new SeededRandom(seed);
     const names = [..."abcdef"];
     const checks = names.map((name, at) => {
-      const [type, id] = random.pick([[user, {}], [user, { uid: 1 }], [group, {}], [group, {
-        gid: 1,
-      }]]);
+      const [type, id] = random.pick([
+        [user, {}],
+        [user, { uid: 1 }],
+        [group, {}],
+        [group, {
+          gid: 1,
+        }],
+      ]);
       const dependsOn = names.slice(0, at).filter(() => random.chance(0.2));
       return { ...type(name, id, dependsOn), isFollowed: random.chance(0.2) };
     });

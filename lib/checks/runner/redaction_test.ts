@@ -13,11 +13,14 @@ Deno.test("a command of a schedule shows no line of a confidential file that is 
   redactor.add(revealed);
   const text = "error: licence AB-1234";
   assertEquals(revealed.output(text), "error: (hidden)");
-  const { output } = redactor.result({ pipeline: {}, run: {}, check, revealed }, {
-    check: "a",
-    outcome: { status: "fail", reason: "status is 1" },
-    output: { text, droppedBytes: 0, status: 1 },
-  });
+  const { output } = redactor.result(
+    { pipeline: {}, run: {}, check, revealed },
+    {
+      check: "a",
+      outcome: { status: "fail", reason: "status is 1" },
+      output: { text, droppedBytes: 0, status: 1 },
+    },
+  );
   assertEquals(output.text, "error: (hidden)");
 });
 

@@ -165,14 +165,17 @@ Deno.test("a check runs again after its detached action; if the runner is closed
   const ends: string[] = [];
   const reason = "/a does not exist";
   const found: CheckResult = { check: "a", outcome: { status: "fail", reason }, durationMs: 0 };
-  const result = await again().resume({ check: rechecked, index: 0, found }, {
-    id: "b1",
-    audit: { before() {}, after: ({ event }) => ends.push(event) },
-  });
-  assertEquals([result?.outcome, ends], [{ status: "repaired", reason }, [
-    "action_ended",
-    "recheck_ended",
-  ]]);
+  const result = await again().resume(
+    { check: rechecked, index: 0, found },
+    { id: "b1", audit: { before() {}, after: ({ event }) => ends.push(event) } },
+  );
+  assertEquals(
+    [result?.outcome, ends],
+    [{ status: "repaired", reason }, [
+      "action_ended",
+      "recheck_ended",
+    ]],
+  );
   assertEquals(result?.action?.end, { type: "exited", code: 0 });
 });
 
@@ -197,9 +200,9 @@ Deno.test("a resumed check that this version does not know keeps its outcome and
   const found: CheckResult = { check: "a", outcome: { status: "fail", reason: "" }, durationMs: 0 };
   detached.end("b1-0");
   const ends: string[] = [];
-  const result = await again().resume({ check: unknown, index: 0, found }, {
-    id: "b1",
-    audit: { before() {}, after: ({ event }) => ends.push(event) },
-  });
+  const result = await again().resume(
+    { check: unknown, index: 0, found },
+    { id: "b1", audit: { before() {}, after: ({ event }) => ends.push(event) } },
+  );
   assertEquals([result?.outcome.status, ends], ["fail", ["action_ended", "recheck_ended"]]);
 });

@@ -9,10 +9,10 @@ async function findComplaints(check) {
   const read = () => Promise.resolve(new TextEncoder().encode(JSON.stringify(file)));
   const warnings = [];
   try {
-    await loadChecks({ paths: ["a.json"], warn: (each) => warnings.push(each) }, {
-      read,
-      list: () => Promise.resolve(undefined),
-    });
+    await loadChecks(
+      { paths: ["a.json"], warn: (each) => warnings.push(each) },
+      { read, list: () => Promise.resolve(undefined) },
+    );
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
     return error.problems.map(({ message }) => message).join("\n");

@@ -44,10 +44,10 @@ Deno.test("a share that gives root's files to another user takes a file, and a p
       put(path, isShare || entry.type === "directory" ? { ...entry, userId: 65534 } : entry);
     const { error } = await answer({ steps: [write("/share/b", "new")] }, disk.system());
     assertEquals(error?.replace(/.* was /, ""), isShare ? undefined : "replaced");
-    assertEquals([disk.names("/share"), disk.text("/share/b")], [
-      isShare ? ["a", "b"] : ["a"],
-      isShare ? "new" : undefined,
-    ]);
+    assertEquals(
+      [disk.names("/share"), disk.text("/share/b")],
+      [isShare ? ["a", "b"] : ["a"], isShare ? "new" : undefined],
+    );
   }
 });
 
@@ -101,10 +101,11 @@ Deno.test("a sweep spares what a living writer has staged", async () => {
 
 Deno.test("a new owner clears the set-ID bits of a file, unless the change names its mode", async () => {
   for (
-    const [set, mode] of [[{}, 0o6755], [{ owner: "0" }, 0o755], [
-      { group: "4", mode: 0o2755 },
-      0o2755,
-    ]]
+    const [set, mode] of [
+      [{}, 0o6755],
+      [{ owner: "0" }, 0o755],
+      [{ group: "4", mode: 0o2755 }, 0o2755],
+    ]
   ) {
     const disk = new MemoryFolders();
     disk.put("/a", { type: "file", mode: 0o6755, userId: 7 });
@@ -197,10 +198,10 @@ Deno.test("a restore before a late mount fails, touches nothing, and works after
 Deno.test("a restore fails if a kept file is gone, and its retry spares what is back", async () => {
   const { disk, order, hide, texts } = await afterChange();
   const putBack = hide(/^\/srv\/\.gcheck-staged\.kept\.x\//);
-  assertEquals([(await order({ kind: "restore" })).lost, texts()], [["/srv/a"], [
-    "new",
-    undefined,
-  ]]);
+  assertEquals(
+    [(await order({ kind: "restore" })).lost, texts()],
+    [["/srv/a"], ["new", undefined]],
+  );
   disk.put("/srv/b", "by hand");
   putBack();
   for (let retry = 0; retry < 2; retry++) {

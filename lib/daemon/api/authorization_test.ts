@@ -157,12 +157,10 @@ Deno.test("role check: steers only its own batches, and none that changes someth
   for (const type of ["pause", "resume", "cancel"] as const) {
     const may = (body: Uint8Array, token?: string) =>
       !denial(CI, { type, batchId: testId(0) }, () => ({ body, sender: token ? { token } : {} }));
-    assertEquals([may(reads, "ci"), may(reads, "other"), may(reads), may(acts, "ci")], [
-      true,
-      false,
-      false,
-      false,
-    ]);
+    assertEquals(
+      [may(reads, "ci"), may(reads, "other"), may(reads), may(acts, "ci")],
+      [true, false, false, false],
+    );
   }
 });
 

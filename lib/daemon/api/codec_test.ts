@@ -195,10 +195,11 @@ function usualReason(expected: string): DropReason {
 Deno.test("a request that breaks a rule is refused with its place and its reason", () => {
   for (const [request, expected, reason = usualReason(expected)] of BAD_REQUESTS) {
     const error = assertThrows(() => decodeRequest(encode(request as ValueType)), WireError);
-    assertEquals([error.message.startsWith(`the request${expected}`), error.reason], [
-      true,
-      reason,
-    ], `${error.message} where ${expected} was expected`);
+    assertEquals(
+      [error.message.startsWith(`the request${expected}`), error.reason],
+      [true, reason],
+      `${error.message} where ${expected} was expected`,
+    );
   }
 });
 

@@ -47,11 +47,11 @@ Deno.test("check: accepted with all members, then progress, then settled", async
     { type: "progress", members: [{ node: "b", state: "running" }] },
     {
       type: "progress",
-      members: [{ node: "b", ...done(FAIL) }, { node: "me", ...done(PASS) }, {
-        node: "c",
-        state: "unreached",
-        memberState: "dead",
-      }],
+      members: [
+        { node: "b", ...done(FAIL) },
+        { node: "me", ...done(PASS) },
+        { node: "c", state: "unreached", memberState: "dead" },
+      ],
     },
     { type: "settled" },
   ]);
@@ -326,28 +326,31 @@ Deno.test("members: state, tags, whether it runs gossipcheck, and whether it is 
     ],
   });
   const address = { host: "192.0.2.1", port: 3505 };
-  assertEquals(await answerTo(handler, { type: "members" }), [{
-    type: "members",
-    members: [
-      {
-        name: "me",
-        address,
-        state: "alive",
-        tags: { role: "web" },
-        runsGossipcheck: true,
-        self: true,
-      },
-      {
-        name: "failed",
-        address,
-        state: "failed",
-        tags: {},
-        runsGossipcheck: false,
-        self: false,
-        degraded: "udp",
-      },
-    ],
-  }, { type: "settled" }]);
+  assertEquals(await answerTo(handler, { type: "members" }), [
+    {
+      type: "members",
+      members: [
+        {
+          name: "me",
+          address,
+          state: "alive",
+          tags: { role: "web" },
+          runsGossipcheck: true,
+          self: true,
+        },
+        {
+          name: "failed",
+          address,
+          state: "failed",
+          tags: {},
+          runsGossipcheck: false,
+          self: false,
+          degraded: "udp",
+        },
+      ],
+    },
+    { type: "settled" },
+  ]);
 });
 
 Deno.test("members: however many there are, no reply is too long", async () => {

@@ -337,9 +337,11 @@ Deno.test("an answer may take up a frame, and is replaced by an error if it is a
     const asking = collect(served.client().request(MEMBERS));
     // The client gets the frame, and refuses the names in it.
     if (fits) await assertRejects(() => asking, UnreachableError, "does not understand");
-    else {assertEquals((await asking).map((reply) => reply.type === "error" && reply.code), [
+    else {
+      assertEquals((await asking).map((reply) => reply.type === "error" && reply.code), [
         "too_large",
-      ]);}
+      ]);
+    }
   }
 });
 

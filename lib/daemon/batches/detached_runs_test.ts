@@ -117,10 +117,7 @@ Deno.test("a node that stops does not wait for a detached action, and reports it
   const beforeMs = disk.time.nowMs();
   await first.stop();
   assertEquals(disk.time.nowMs(), beforeMs);
-  assertEquals([first.ends(), first.audited.toSorted()], [
-    undefined,
-    ["a action_started"],
-  ]);
+  assertEquals([first.ends(), first.audited.toSorted()], [undefined, ["a action_started"]]);
 
   for (let restart = 0; restart < 2; restart++) {
     const next = session(disk, detached);

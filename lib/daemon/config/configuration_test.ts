@@ -62,13 +62,10 @@ Deno.test("a flag wins over a variable, that over config.d, and that over config
   const env = { GOSSIPCHECK_NAME: "env", GOSSIPCHECK_LABEL: "env", GOSSIPCHECK_LOG_LEVEL: "" };
   const loaded = await load(files, ["-name=flag", "-cli-bind=:1"], env);
   const { name, label, logLevel, gossipGroup, clientBind, peers } = loaded.settings;
-  assertEquals([name, label, logLevel, gossipGroup, clientBind?.port], [
-    "flag",
-    "env",
-    "error",
-    2,
-    1,
-  ]);
+  assertEquals(
+    [name, label, logLevel, gossipGroup, clientBind?.port],
+    ["flag", "env", "error", 2, 1],
+  );
   assertEquals(peers.length, 2);
   const text = describeConfiguration(loaded);
   assertMatch(text, /^label +env +variable GOSSIPCHECK_LABEL$/m);

@@ -92,8 +92,9 @@ Deno.test("endless headers and HTTP/2 end a connection, and many answered reques
   pairs[2]![1].onRead = () => new Promise((done) => time.after(100, () => done(1)));
   serve(time, pairs);
   await time.pass(3_000);
-  assertEquals(pairs.map(([client]) => [client.reads, client.isClosed]), [[16, true], [2, true], [
-    43,
-    false,
-  ]]);
+  assertEquals(pairs.map(([client]) => [client.reads, client.isClosed]), [
+    [16, true],
+    [2, true],
+    [43, false],
+  ]);
 });

@@ -23,20 +23,23 @@ export class Unsent {
     }
     let offset = 0;
     // Count the body only from the first read, because the response to HEAD is never read or cancelled.
-    return new ReadableStream({
-      pull: (controller) => {
-        if (offset === 0) this.#count(bytes, 1);
-        const chunk = bytes.subarray(offset, offset + CHUNK_BYTES);
-        offset += CHUNK_BYTES;
-        controller.enqueue(chunk);
-        if (offset < bytes.length) return;
-        this.#count(bytes, -1);
-        controller.close();
+    return new ReadableStream(
+      {
+        pull: (controller) => {
+          if (offset === 0) this.#count(bytes, 1);
+          const chunk = bytes.subarray(offset, offset + CHUNK_BYTES);
+          offset += CHUNK_BYTES;
+          controller.enqueue(chunk);
+          if (offset < bytes.length) return;
+          this.#count(bytes, -1);
+          controller.close();
+        },
+        cancel: () => {
+          if (offset > 0 && offset < bytes.length) this.#count(bytes, -1);
+        },
       },
-      cancel: () => {
-        if (offset > 0 && offset < bytes.length) this.#count(bytes, -1);
-      },
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   #count(bytes: Uint8Array, change: 1 | -1): void {

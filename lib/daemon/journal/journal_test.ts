@@ -321,9 +321,10 @@ Deno.test("a report stays in the outbox until it is settled, and can be read aft
   const journal = disk.boot();
   const batch = hourBatch(1);
   await disk.keep(journal, accepted(1), finished(batch, REPORT));
-  assertEquals([...disk.boot().restored().reports], [
-    { batchId: batch.id, origin: batch.origin, passed: true, report: REPORT },
-  ]);
+  assertEquals(
+    [...disk.boot().restored().reports],
+    [{ batchId: batch.id, origin: batch.origin, passed: true, report: REPORT }],
+  );
   await disk.keep(journal, settled(batch));
   const rebooted = disk.boot();
   assertEquals([...rebooted.restored().reports], []);

@@ -21,9 +21,7 @@ Deno.test("an accepted batch is restored after a restart, older by the time that
   disk.wallMs += 7_000;
   const restored = disk.boot().restored();
   assertEquals([...restored.seen], [batch.id]);
-  assertEquals([...restored.batches], [
-    { batch, ageMs: 7_005, cancelled: false, released: true },
-  ]);
+  assertEquals([...restored.batches], [{ batch, ageMs: 7_005, cancelled: false, released: true }]);
 });
 
 Deno.test("a batch that expired while the node was down is deleted, its id is kept", async () => {
@@ -201,13 +199,16 @@ Deno.test("the collected progress of an origin is restored, in the order of its 
   assert(collection !== undefined);
   assertEquals(collection.target, batch.target);
   assertEquals([collection.held, collection.rollout], [true, rollout]);
-  assertEquals([...collection.members], [
-    ["c", { state: "pending" }],
-    ["a", { state: "done", passed: true, report: new Uint8Array([1]) }],
-    ["b", { state: "unreached", memberState: "dead" }],
-    ["d", { state: "skipped", reason: "rollout_stopped" }],
-    ["late", { state: "pending" }],
-  ]);
+  assertEquals(
+    [...collection.members],
+    [
+      ["c", { state: "pending" }],
+      ["a", { state: "done", passed: true, report: new Uint8Array([1]) }],
+      ["b", { state: "unreached", memberState: "dead" }],
+      ["d", { state: "skipped", reason: "rollout_stopped" }],
+      ["late", { state: "pending" }],
+    ],
+  );
   disk.commits.length = 0;
   journal.keep(progress("c", { state: "running" }));
   await disk.time.pass(0);

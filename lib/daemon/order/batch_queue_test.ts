@@ -340,11 +340,10 @@ Deno.test("a batch in doubt keeps its place, and leaves at once if it must not r
   await send(1, { refusal: doubt.promise });
   await send(2, { endedRank: 0 });
   await send(3, { refusal: Promise.resolve({ status: "skipped" }) });
-  assertEquals([state.skipped, waitOf(1), waitOf(2)], [
-    [3],
-    "an answer from the origin",
-    `the start of batch ${testId(1)}`,
-  ]);
+  assertEquals(
+    [state.skipped, waitOf(1), waitOf(2)],
+    [[3], "an answer from the origin", `the start of batch ${testId(1)}`],
+  );
   doubt.resolve();
   await time.pass(0);
   assertEquals(state.started, [1, 2]);

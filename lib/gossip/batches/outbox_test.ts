@@ -176,11 +176,10 @@ Deno.test("a report and its confirmation are one datagram each", () => {
   assertObjectMatch(node.datagrams[0]!, { to: "a", message: { type: "report", datagram: true } });
   node.confirm({ ...CONFIRM, state: "done" });
   node.fireLast("report_retry");
-  assertEquals([node.datagrams.length, node.takeSends(), node.machine.status().reports], [
-    1,
-    [],
-    0,
-  ]);
+  assertEquals(
+    [node.datagrams.length, node.takeSends(), node.machine.status().reports],
+    [1, [], 0],
+  );
 });
 
 Deno.test("a datagram without a confirmation is followed after 300 ms by a message to the origin", () => {

@@ -78,13 +78,13 @@ Deno.test("the origin of a refused batch is told why, once, for all copies of it
   node.receive(pushOf(batch, "b"));
   const [sent, ...others] = node.takeSends();
   assertEquals(others, []);
-  assertEquals([sent?.to, sent?.message], [
-    "a",
-    {
+  assertEquals(
+    [sent?.to, sent?.message],
+    ["a", {
       ...{ type: "refusal", from: referenceOf("self"), batchId: batch.id },
       ...{ signature: Uint8Array.of(1, 2), reason: "why" },
-    },
-  ]);
+    }],
+  );
   for (const from of ["a", "b", "c"]) node.receive(pushOf(batch, from));
   assertEquals(told(node), []);
   // By then the origin may have forgotten it.

@@ -38,10 +38,10 @@ Deno.test("members from before a restart are failed until they are heard of", ()
 
 Deno.test("a member that left before a restart stays listed, but no other node is told so", () => {
   const me = new Recorder({});
-  me.machine.restore([{ ...former(2, 0), left: true }, {
-    ...former(3, 25 * 3_600_000),
-    left: true,
-  }]);
+  me.machine.restore([
+    { ...former(2, 0), left: true },
+    { ...former(3, 25 * 3_600_000), left: true },
+  ]);
   me.machine.start();
   const states = () => [...me.machine.members()].map(({ name, state }) => `${name} ${state}`);
   assertEquals(states(), ["me alive", "peer-2 left"]);

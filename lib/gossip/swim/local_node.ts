@@ -112,15 +112,18 @@ export class LocalNode {
     });
     const { min, max, current } = PROTOCOL_VERSIONS;
     const { delegateMin, delegateMax } = settings;
-    this.self = this.table.add({
-      name: options.name,
-      address: options.address,
-      meta: options.meta,
-      state: "alive",
-      incarnation: 1,
-      versions: [min, max, current, delegateMin, delegateMax, delegateMin],
-      stateSinceMs: options.clock.nowMs(),
-    }, { self: true });
+    this.self = this.table.add(
+      {
+        name: options.name,
+        address: options.address,
+        meta: options.meta,
+        state: "alive",
+        incarnation: 1,
+        versions: [min, max, current, delegateMin, delegateMax, delegateMin],
+        stateSinceMs: options.clock.nowMs(),
+      },
+      { self: true },
+    );
   }
 
   /** This node's name. */

@@ -65,10 +65,15 @@ function makePair() {
 }
 
 Deno.test("a stalled node serves a call only if its caller still waits, or its effect is wanted", async () => {
-  const cases = [["plain", 4_000, 1, [1, 1]], ["plain", 6_000, 1, [0, 0]], ["late", 6_000, 1, [
-    1,
-    0,
-  ]], ["plain", 6_000, 2, [1, 1]]];
+  const cases = [
+    ["plain", 4_000, 1, [1, 1]],
+    ["plain", 6_000, 1, [0, 0]],
+    ["late", 6_000, 1, [
+      1,
+      0,
+    ]],
+    ["plain", 6_000, 2, [1, 1]],
+  ];
   for (const [name, delayMs, factor, expected] of cases) {
     const { a, b, deliver } = makePair();
     await deliver("plain", 0);

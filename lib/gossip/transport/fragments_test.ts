@@ -71,10 +71,10 @@ Deno.test("an empty fragment after the last one is refused", () => {
 
 Deno.test("a refused fragment is counted by its fault, and the message has value and expectation", () => {
   const short = assertThrows(() => decodeFragment(new Uint8Array(8)), WireError);
-  assertEquals([short.reason, short.message], [
-    "truncated",
-    "truncated fragment of 8 bytes, expected at least 9",
-  ]);
+  assertEquals(
+    [short.reason, short.message],
+    ["truncated", "truncated fragment of 8 bytes, expected at least 9"],
+  );
   assertEquals(refusal({ totalBytes: GOSSIP_MESSAGE_MAX_BYTES + 1 }), [
     "too_large",
     "a fragmented message is 8388609 bytes long; maximum 8388608",

@@ -282,11 +282,12 @@ Deno.test("a datagram is one packet without a timer, if it fits and packets reac
   const send = (bytes: number) => bench.link.sendDatagram("b", new Uint8Array(bytes));
   const maxBytes = ROOM_BYTES - linkHeaderBytes("a");
   assertEquals([send(1), send(maxBytes + 1), send(maxBytes)], [true, false, true]);
-  const peers = [undefined, { state: "alive" }, { state: "suspect", session: PEER }, {
-    state: "alive",
-    session: PEER,
-    degraded: "tcp",
-  }] as const;
+  const peers = [
+    undefined,
+    { state: "alive" },
+    { state: "suspect", session: PEER },
+    { state: "alive", session: PEER, degraded: "tcp" },
+  ] as const;
   for (const peer of peers) {
     bench.peer = peer;
     assertEquals(send(1), false);

@@ -65,11 +65,12 @@ function bench(changes: Partial<LinkPeer> = {}) {
 }
 
 Deno.test("a member is sent a message only if it publishes that it reads its version", () => {
-  const cases = [[{}, 3, true], [{}, 4, false], [{ protocol: 3 }, 4, false], [
-    { protocol: 5 },
-    4,
-    true,
-  ]] as const;
+  const cases = [
+    [{}, 3, true],
+    [{}, 4, false],
+    [{ protocol: 3 }, 4, false],
+    [{ protocol: 5 }, 4, true],
+  ] as const;
   for (const [peer, version, isSent] of cases) {
     const { transport, schedule, happened, send } = bench(peer);
     const message = Uint8Array.of(version);
@@ -91,11 +92,12 @@ Deno.test("a member is sent no kind of link message that it cannot read", () => 
 });
 
 Deno.test("an unverified member gets a message the way that it has answered, and none if it has not", () => {
-  const cases = [["udp", 0, "fragment"], ["tcp", 0, "stream"], [undefined, 0, "done false"], [
-    "udp",
-    10_001,
-    "done false",
-  ]] as const;
+  const cases = [
+    ["udp", 0, "fragment"],
+    ["tcp", 0, "stream"],
+    [undefined, 0, "done false"],
+    ["udp", 10_001, "done false"],
+  ] as const;
   for (const [over, afterMs, expected] of cases) {
     const peer = { unverified: true };
     const { schedule, happened, verifications, send } = bench(peer);

@@ -103,20 +103,23 @@ export function listedVerdict(batch: BatchInfo): Verdict {
   if (batch.counts === undefined) return "incomplete";
   const { targeted, answered, unreached, refused, skipped, notPassing } = batch.counts;
   const { provisional = 0, skippedFor = { expired: skipped } } = batch.counts;
-  return verdictOf({
-    nodes: targeted,
-    provisional,
-    unreached,
-    refused,
-    unanswered: targeted - answered - unreached - refused - skipped,
-    skippedNodes: { ...NO_SKIPS, ...skippedFor },
-    notPassing,
-    repaired: 0,
-    warnings: 0,
-    failed: notPassing,
-    errors: 0,
-    undecided: 0,
-  }, { state: batch });
+  return verdictOf(
+    {
+      nodes: targeted,
+      provisional,
+      unreached,
+      refused,
+      unanswered: targeted - answered - unreached - refused - skipped,
+      skippedNodes: { ...NO_SKIPS, ...skippedFor },
+      notPassing,
+      repaired: 0,
+      warnings: 0,
+      failed: notPassing,
+      errors: 0,
+      undecided: 0,
+    },
+    { state: batch },
+  );
 }
 
 /** The counts that the origin adds to a batch in the list for `listedVerdict`. */

@@ -4,10 +4,11 @@ import { RUN_SAMPLE } from "../../../tests/support/samples/fleet_samples.ts";
 import { countUpdates } from "./host_figures.ts";
 
 Deno.test("pending updates come from the latest checks of the type updates that count them", () => {
-  const found = [["updates", "pending=9 security=2"], ["updates", "pending=0"], [
-    "command",
-    "pending=5",
-  ]];
+  const found = [
+    ["updates", "pending=9 security=2"],
+    ["updates", "pending=0"],
+    ["command", "pending=5"],
+  ];
   const schedules = found.map(([type], index) => ({
     name: `s${index}`,
     checks: [{ name: "a", type }],

@@ -78,10 +78,10 @@ Deno.test("the last observer of a schedule is waited for, and its loss leaves th
 
 Deno.test("a schedule outside the file counts only with judgesAll", () => {
   const members = [member("a", "stage", ["other"])];
-  assertEquals([decide(members).outside.length, decide(members, {}, { judgesAll: true }).type], [
-    1,
-    "abort",
-  ]);
+  assertEquals(
+    [decide(members).outside.length, decide(members, {}, { judgesAll: true }).type],
+    [1, "abort"],
+  );
 });
 
 Deno.test("-fail-when tolerates only a check that did not pass before", () => {

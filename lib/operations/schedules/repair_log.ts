@@ -230,9 +230,10 @@ export class RepairLog {
     const history = this.#current(schedule, check);
     const filled = createHash("sha256").update(JSON.stringify(content)).digest("hex");
     if (history.filled === filled) return;
-    void this.#store({ ...history, filled, startsMs: [], forWarning: [], tries: 0 }, {
-      lazy: true,
-    });
+    void this.#store(
+      { ...history, filled, startsMs: [], forWarning: [], tries: 0 },
+      { lazy: true },
+    );
   }
 
   /** Ends the back-off of one check of a schedule, or of all. A further failure doubles it as before. */

@@ -315,9 +315,8 @@ export class Runs {
     const provisional = (isEarly && repairsInStage(schedule)) || awaitsResults;
     const awaitsRepair = results.some(({ check, outcome, action }, index) =>
       unrepaired.has(check) && isFailure(outcome) && action === undefined &&
-      schedule.definition.checks[index]!.action !== undefined && !held.some((it) =>
-        it.check === check
-      )
+      schedule.definition.checks[index]!.action !== undefined &&
+      !held.some((it) => it.check === check)
     );
     const deploying = findDeployment(schedule) !== undefined &&
       findDue(schedule.definition.checks, results, (it) => pending.has(it) || queued.has(it));

@@ -25,7 +25,7 @@ Deno.test("a run is overdue after two intervals, or after one missed time of cro
   const daily = makeTimetable(cron("0 9 * * *"));
   const isOverdue = (now) =>
     24 * 3_600_000 + at(now) - at("09:00:00") >
-      daily.overdueAfterMs(at(now), 120_000);
+    daily.overdueAfterMs(at(now), 120_000);
   assertEquals(["08:59:00", "09:02:59", "09:03:02"].map(isOverdue), [false, false, true]);
 });
 

@@ -70,8 +70,11 @@ Deno.test("a schedule of over half the limit is packed, and keeps its previous v
 
 const withNoise = (length: number, seed: string) =>
   definitionWith({
-    checks: Array.from({ length }, (_, at) =>
-      checkNamed(`c${at}`, { action: createHash("sha512").update(seed + at).digest("hex") })),
+    checks: Array.from(
+      { length },
+      (_, at) =>
+        checkNamed(`c${at}`, { action: createHash("sha512").update(seed + at).digest("hex") }),
+    ),
   });
 
 Deno.test("what the versions of 5,000 checks share is stored once", () => {

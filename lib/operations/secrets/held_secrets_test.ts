@@ -5,11 +5,14 @@ import { HeldSecrets } from "./held_secrets.ts";
 
 /** The fingerprint of a file with a password, on a node that starts with these stored files. */
 async function fingerprint(stored: Map<string, string>, password: string): Promise<unknown> {
-  const held = new HeldSecrets({
-    readAll: () => new Map(stored),
-    write: (name, text) => Promise.resolve(void stored.set(name, text)),
-    remove: (name) => Promise.resolve(void stored.delete(name)),
-  }, { write() {} });
+  const held = new HeldSecrets(
+    {
+      readAll: () => new Map(stored),
+      write: (name, text) => Promise.resolve(void stored.set(name, text)),
+      remove: (name) => Promise.resolve(void stored.delete(name)),
+    },
+    { write() {} },
+  );
   const files = new Map([["db", password]]);
   const secrets = new Secrets(() =>
     Promise.resolve({ directories: [], files, digest: (text) => held.digest(text) })

@@ -214,9 +214,14 @@ Deno.test("the judge allows a sender to report only the members that it cannot r
   assertEquals(verdict({ outages: cut(), notices: down("b", "a") }), []);
   assertEquals(verdict({ outages: cut(), notices: down("a", "b") }), ["1 partition"]);
   for (
-    const [more, sender] of [[{}, "c"], [{ untilMs: 15 }, "c"], [{ side: ["b"] }, "a"], [{
-      isIsolated: true,
-    }, "a"]]
+    const [more, sender] of [
+      [{}, "c"],
+      [{ untilMs: 15 }, "c"],
+      [{ side: ["b"] }, "a"],
+      [{
+        isIsolated: true,
+      }, "a"],
+    ]
   ) {
     assertEquals(verdict({ outages: cut(more), notices: down(sender, "b") }), [
       `untrue: ${sender} told ops that member_failed is firing, which is not so on b`,

@@ -115,10 +115,10 @@ Deno.test("local-check needs no daemon, runs no action and reports every outcome
   });
   assertEquals(result.code, 1, result.stderr);
   const lines = result.stdout.trimEnd().split("\n").map((line) => JSON.parse(line));
-  assertEquals(lines.map(({ check, status }) => [check, status]), [["gone", "fail"], [
-    "hosts",
-    "pass",
-  ]]);
+  assertEquals(lines.map(({ check, status }) => [check, status]), [
+    ["gone", "fail"],
+    ["hosts", "pass"],
+  ]);
   assertEquals(await Deno.readTextFile(mark), "");
   await Deno.remove(mark);
 });

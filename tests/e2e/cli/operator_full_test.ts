@@ -105,11 +105,10 @@ Deno.test("slips, and what happened", async (t) => {
       assertEquals(all.length, 4);
       return all;
     });
-    assertEquals([newest?.checks, newest?.sender, newest?.counts?.repaired], [
-      ["made"],
-      { user, file: "repair.json" },
-      2,
-    ]);
+    assertEquals(
+      [newest?.checks, newest?.sender, newest?.counts?.repaired],
+      [["made"], { user, file: "repair.json" }, 2],
+    );
     assertEquals(older.at(-1)?.command, `sh -c '${stamp}' -nodes web-2 -dry-run`);
   });
 

@@ -50,10 +50,10 @@ Deno.test(
 
 Deno.test({ name: "downloads the executable for the processor of a Mac", ignore }, async () => {
   for (
-    const [machine, triple] of [["arm64", "aarch64-apple-darwin"], [
-      "x86_64",
-      "x86_64-apple-darwin",
-    ]]
+    const [machine, triple] of [
+      ["arm64", "aarch64-apple-darwin"],
+      ["x86_64", "x86_64-apple-darwin"],
+    ]
   ) {
     const rename = (text) => text.replace(TARGET, triple);
     const files = new Map([...release("1")].map((entry) => entry.map(rename)));

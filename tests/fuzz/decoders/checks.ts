@@ -73,10 +73,10 @@ path = "/\\u0041"
 /** The one file of a format, with the problems as people read them. */
 async function load(format: FormatName, content: Uint8Array): Promise<readonly Check[]> {
   try {
-    return await loadChecks({ paths: ["-"], format }, {
-      read: () => Promise.resolve(content),
-      list: () => Promise.resolve(undefined),
-    });
+    return await loadChecks(
+      { paths: ["-"], format },
+      { read: () => Promise.resolve(content), list: () => Promise.resolve(undefined) },
+    );
   } catch (error) {
     if (error instanceof CheckFileError) error.problems.map(formatProblem).forEach(assertOneLine);
     throw error;

@@ -152,41 +152,41 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
   call(VERSIONS, key.name, [entry]),
   call(FETCH, key, entry),
   call(PUSH, { entry: { ...entry, ancestors: [entry.hash] }, last: "z" }, true),
-  call(DIFFERENCES, { name: "drains", sums: [0, 7], after: "a" }, {
-    buckets: [1],
-    versions: [entry],
-    more: true,
-  }),
-  call(groupMethod(PUSH_RECEIPT), { members: ["a", "b"], request: { ...entry, ...key } }, {
-    responses: [Uint8Array.of(1)],
-    numbers: [1, 0],
-  }),
+  call(
+    DIFFERENCES,
+    { name: "drains", sums: [0, 7], after: "a" },
+    { buckets: [1], versions: [entry], more: true },
+  ),
+  call(
+    groupMethod(PUSH_RECEIPT),
+    { members: ["a", "b"], request: { ...entry, ...key } },
+    { responses: [Uint8Array.of(1)], numbers: [1, 0] },
+  ),
   call(PUSH_RECEIPT, { ...entry, ...key }, { state: "refused", reason: "it is not signed" }),
-  call(LEASE, { ...lease, version: entry.hash, slot: 1, durationMs: 9 }, {
-    granted: true,
-    taken: [0],
-    failed: ["a"],
-  }),
-  call(END, { ...scope, ...lease, failed: true }, {
-    failed: ["a"],
-    changing: false,
-    waiting: ["b"],
-  }),
+  call(
+    LEASE,
+    { ...lease, version: entry.hash, slot: 1, durationMs: 9 },
+    { granted: true, taken: [0], failed: ["a"] },
+  ),
+  call(
+    END,
+    { ...scope, ...lease, failed: true },
+    { failed: ["a"], changing: false, waiting: ["b"] },
+  ),
   call(INSPECT, scope, table),
-  call(FIND_RELEASED, { ...scope, leases: table.leases }, {
-    released: table.leases,
-    failed: ["b"],
-  }),
+  call(
+    FIND_RELEASED,
+    { ...scope, leases: table.leases },
+    { released: table.leases, failed: ["b"] },
+  ),
   call(HOST_FIGURES, {}, { uptimeS: 9, pendingUpdates: 2, securityUpdates: 1, updatesAtMs: 5 }),
   call(TRUSTED_KEYS, {}, { keys: [new Uint8Array(32)] }),
   call(OWN_NOTICES, {}, [{ type: "omitted", members: ["a"], problem: "more", remedy: "ask" }]),
-  call(MARGIN, { schedule: "a", check: "b" }, {
-    hasValues: true,
-    isFull: false,
-    severity: 1,
-    margin: -0.5,
-    latest: 3,
-  }),
+  call(
+    MARGIN,
+    { schedule: "a", check: "b" },
+    { hasValues: true, isFull: false, severity: 1, margin: -0.5, latest: 3 },
+  ),
   call(VALUES, { schedule: "a", check: "b", sampled: [{ label: "lag", unit: "s" }] }, [{
     label: "lag",
     unit: "s",
@@ -194,10 +194,11 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     thresholds: [{ level: "critical", low: 1, high: 2.5, isInverted: true }],
     segments: [{ agesMs: [9, 0], values: [1.5, -2] }],
   }]),
-  call(MARKS, { schedule: "a", check: "b", spanMs: 9 }, {
-    isStored: true,
-    marks: [{ kind: "deploy", fromAgeMs: 9, toAgeMs: 9, schedule: "a" }],
-  }),
+  call(
+    MARKS,
+    { schedule: "a", check: "b", spanMs: 9 },
+    { isStored: true, marks: [{ kind: "deploy", fromAgeMs: 9, toAgeMs: 9, schedule: "a" }] },
+  ),
   call(MEASURING, { spanMs: 9 }, [{ schedule: "a", check: "b", values: 2 }]),
   values(
     "saved values",
@@ -219,10 +220,14 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     (saved) => encodeMessage(SAVED_VALUES, saved),
   ),
   call(RECEIVER_STATES, {}, [{ name: "ops", kind: "webhook", queued: 0, sent: 2, failed: 1 }]),
-  call(REPLACED_FILES, { query: QUERY_SAMPLE, before: 9 }, {
-    files: [{ node: "a", atMs: 5, path: "/a", check: "a", cause: "drift", difference: "-a" }],
-    next: 7,
-  }),
+  call(
+    REPLACED_FILES,
+    { query: QUERY_SAMPLE, before: 9 },
+    {
+      files: [{ node: "a", atMs: 5, path: "/a", check: "a", cause: "drift", difference: "-a" }],
+      next: 7,
+    },
+  ),
   call(SEAL, { ...scope, ballot: 2, attempt: "1f" }, { ballot: 2, table, accepted: proposal }),
   call(COPY, { ...scope, table }, "1f"),
   call(ACCEPT, { ...scope, proposal }, true),
@@ -250,10 +255,11 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     more: false,
   }),
   call(CHECKS, { skip: 0 }, { run: RUN_SAMPLE, next: { schedule: "base", skip: 1 } }),
-  call(BARS, { fromMs: 0, stepMs: 1, steps: 1, schedules: ["base"], checks: ["a"] }, {
-    bars: [[[1, 0, 2, 0]]],
-    rows: [0, 0],
-  }),
+  call(
+    BARS,
+    { fromMs: 0, stepMs: 1, steps: 1, schedules: ["base"], checks: ["a"] },
+    { bars: [[[1, 0, 2, 0]]], rows: [0, 0] },
+  ),
   call(EVENTS, { query: QUERY_SAMPLE, before: 9 }, { events: EVENT_SAMPLES, next: 7 }),
   values(
     "summaries of members",

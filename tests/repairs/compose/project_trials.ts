@@ -201,10 +201,10 @@ export const PROJECT_TRIALS: Record<string, (project: TestProject) => Promise<vo
     await project.write(file("shop:2", "exit 4"));
     await project.expect(/^fail/, REPAIR);
     await project.expect(/^fail/, REPAIR);
-    assertEquals([await project.starts("web", "worker"), await project.countMigrations()], [
-      starts,
-      2,
-    ]);
+    assertEquals(
+      [await project.starts("web", "worker"), await project.countMigrations()],
+      [starts, 2],
+    );
     await project.write(file("shop:2", ""));
     await project.expect(/^repaired/, REPAIR);
     assertEquals(await project.page(), "two");

@@ -50,10 +50,10 @@ export const START_FIRST_TRIALS: Record<string, (project: TestProject) => Promis
       const ids = await project.host.sh(list);
       const unhealthy = { healthcheck: { ...HEALTH, test: ["CMD", "false"], retries: 1 } };
       for (
-        const [bad, output] of [[two("shop:3"), /no such table/], [
-          two("shop:1", unhealthy),
-          /is unhealthy/,
-        ]]
+        const [bad, output] of [
+          [two("shop:3"), /no such table/],
+          [two("shop:1", unhealthy), /is unhealthy/],
+        ]
       ) {
         const result = await project.release(bad);
         assertMatch(result.file, /was undone: the step "replace web \(start-first\)"/);

@@ -30,11 +30,10 @@ export const MAIN_TRIALS: Record<string, (project: TestProject) => Promise<void>
     const bad = await project.release(shop("shop:3"));
     assertMatch(bad.file, /was undone: afterwards web .* crashed; web ended with exit 37$/);
     assertMatch(bad.all, /no such table/);
-    assertEquals([bad.shop, await project.page(), await project.starts("db")], [
-      "pass: ",
-      "one",
-      db,
-    ]);
+    assertEquals(
+      [bad.shop, await project.page(), await project.starts("db")],
+      ["pass: ", "one", db],
+    );
 
     const web = await project.starts("web");
     const { file } = await project.release(shop("shop:2", { migration: "exit 4" }));
@@ -202,11 +201,14 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     const command = ["sh", "-c", "cp /page /www/index.html; . /start"];
     const web = { command, env_file: "web.env", volumes: ["./page:/page:ro"] };
     const release = (page, env, flags) =>
-      project.release({ services: { ...single(web).services, db: { image: "shop:1" } } }, {
-        checks: { page: managed("page", page), env: managed("web.env", env) },
-        fields: { restart_after: ["page", "env"] },
-        flags,
-      });
+      project.release(
+        { services: { ...single(web).services, db: { image: "shop:1" } } },
+        {
+          checks: { page: managed("page", page), env: managed("web.env", env) },
+          fields: { restart_after: ["page", "env"] },
+          flags,
+        },
+      );
     assertMatch((await release("a", "A=1", "-dry-run")).all, /: create db and web/);
     await release("a", "A=1");
     const db = await project.starts("db");
@@ -434,11 +436,16 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
 /** A trial for a Compose that can build without the plugin buildx. See community.docker#1005 and #1098. */
 export async function tryBuild(project: TestProject): Promise<void> {
   const release = (page, flags) =>
-    project.release({ services: { web: { build: ".", ports: ["8080:80"] } } }, {
-      checks: { recipe: managed("Dockerfile", `FROM shop:1\nRUN echo ${page} >/www/index.html\n`) },
-      fields: { restart_after: "recipe" },
-      flags,
-    });
+    project.release(
+      { services: { web: { build: ".", ports: ["8080:80"] } } },
+      {
+        checks: {
+          recipe: managed("Dockerfile", `FROM shop:1\nRUN echo ${page} >/www/index.html\n`),
+        },
+        fields: { restart_after: "recipe" },
+        flags,
+      },
+    );
   assertMatch((await release("a", "-dry-run")).all, /cannot restore the image that web builds/);
   assertEquals(await project.host.sh("docker images -q shop-web"), "");
   for (const page of ["a", "b"]) {

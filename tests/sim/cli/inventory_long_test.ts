@@ -18,14 +18,17 @@ Deno.test("an inventory has a row for each member, also for one that does not an
   const { status, stdout } = await n0.gcheck(
     "facts -columns uptime,tags.role,package:nginx -o csv",
   );
-  assertEquals([status, ...stdout.split("\r\n")], [
-    3,
-    "name,state,uptime,tags.role,package:nginx,problem",
-    "n0,alive,1.50,,1.22.1-9,",
-    "n1,alive,1.50,,,",
-    "n2,failed,,db,,no answer",
-    "",
-  ]);
+  assertEquals(
+    [status, ...stdout.split("\r\n")],
+    [
+      3,
+      "name,state,uptime,tags.role,package:nginx,problem",
+      "n0,alive,1.50,,1.22.1-9,",
+      "n1,alive,1.50,,,",
+      "n2,failed,,db,,no answer",
+      "",
+    ],
+  );
   assertEquals((await n0.gcheck("facts -columns tags.role")).status, 0);
   assertMatch(
     (await n0.gcheck("list-members -o csv")).stdout,

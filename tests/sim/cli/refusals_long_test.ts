@@ -107,10 +107,10 @@ Deno.test("a guess stops no script, and asks on a terminal", async () => {
   ];
   for (const line of lines) {
     assertMatch(await world.send(line, answering(false)), /^2 gcheck: warning: [^]*nothing was/);
-    assertEquals([await world.send(line, answering(true)), await world.send(line)], [
-      "sent",
-      "sent",
-    ]);
+    assertEquals(
+      [await world.send(line, answering(true)), await world.send(line)],
+      ["sent", "sent"],
+    );
   }
 });
 

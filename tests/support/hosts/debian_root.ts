@@ -54,12 +54,15 @@ export async function cachedRoot(name: string, build: string): Promise<string> {
   if (await Deno.stat(root).then(() => true, () => false)) return root;
   const unfinished = `${root}.part`;
   await mustRun({ program: "rm", args: ["-rf", "--one-file-system", unfinished] });
-  await mustRun({
-    program: "unshare",
-    args: ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", build, "sh", unfinished],
-    // The temporary folder of the tests does not exist in the root.
-    environment: { TMPDIR: "/tmp" },
-  }, { timeoutMs: 1_500_000 });
+  await mustRun(
+    {
+      program: "unshare",
+      args: ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", build, "sh", unfinished],
+      // The temporary folder of the tests does not exist in the root.
+      environment: { TMPDIR: "/tmp" },
+    },
+    { timeoutMs: 1_500_000 },
+  );
   await Deno.rename(unfinished, root);
   return root;
 }

@@ -133,8 +133,8 @@ export class DocumentHosts implements AsyncDisposable {
     );
     const script = `umask 077; mkdir -p /etc/gossipcheck/config.d; cd /etc/gossipcheck
       echo '${
-      crypto.getRandomValues(new Uint8Array(32)).toBase64()
-    }' >key; echo '${trusted}' >trusted-keys
+        crypto.getRandomValues(new Uint8Array(32)).toBase64()
+      }' >key; echo '${trusted}' >trusted-keys
       echo '{ keyring-file: ../key, trusted-keys: ../trusted-keys, allow-member-lists: true }' >config.d/cluster.yaml`;
     for (const host of this.#hosts.keys()) if (host !== "laptop") await this.run(script, { host });
   }

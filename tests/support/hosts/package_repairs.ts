@@ -87,8 +87,8 @@ export function testPackageRepair(
 
     await host.sh(`${MANAGERS[tool].replace(USE_RPM, "")}
       make one 2 ${
-      tool === "apt-get" ? `'Phased-Update-Percentage: 90'; ${INCLUDE_PHASED}` : ""
-    }; finish`);
+        tool === "apt-get" ? `'Phased-Update-Percentage: 90'; ${INCLUDE_PHASED}` : ""
+      }; finish`);
     const fields = {
       list: { type: "package", name: ["lean", "more", "lib"], recommends: false },
       latest: named("one", { latest: true }),
@@ -121,10 +121,10 @@ export function testPackageRepair(
     await assertRole(host, older, "repaired: downgraded agent from 3-1 to 2-1");
     await assertRole(host, agent("3"), "repaired: upgraded agent from 2-1 to 3-1");
     for (
-      const [source, message] of [["/agent2", 'is the package "agent 2-1"; expected "agent 3"'], [
-        "/bin/sh",
-        "not a .deb or .rpm",
-      ]]
+      const [source, message] of [
+        ["/agent2", 'is the package "agent 2-1"; expected "agent 3"'],
+        ["/bin/sh", "not a .deb or .rpm"],
+      ]
     ) {
       await assertRejects(() => assertRole(host, agent("3", source), "pass"), Error, message);
     }
@@ -158,13 +158,17 @@ export function testPackageRepair(
         '  /usr/bin/${tool} "$@"; ${KILL}; } ;; esac' 'exec /usr/bin/${tool} "$@"' >/usr/local/bin/${tool}`);
     }
     await assertRole(host, { slow: named("slow") }, "fail: signaled");
-    await assertRole(host, { slow: named("slow"), app: named("app"), lib: named("lib") }, {
-      slow: tool === "apt-get"
-        ? "repaired: finished the installation of slow 1-1"
-        : /^(repaired|pass)/,
-      app: "pass",
-      lib: "pass",
-    });
+    await assertRole(
+      host,
+      { slow: named("slow"), app: named("app"), lib: named("lib") },
+      {
+        slow: tool === "apt-get"
+          ? "repaired: finished the installation of slow 1-1"
+          : /^(repaired|pass)/,
+        app: "pass",
+        lib: "pass",
+      },
+    );
     if (tool !== "apt-get") return;
     await host.sh(`${USE_PACMAN} mkdir -p /var/lib/pacman/local/a-1-1
       printf '%s\\n' %NAME% a %VERSION% 1-1 %ARCH% any >/var/lib/pacman/local/a-1-1/desc`);
@@ -198,10 +202,15 @@ export function testResolver(tool: Tool, name: string, options: ContainerOptions
     });
     const absent = (name: string, fields = {}) => named(name, { absent: true, ...fields });
     for (const flags of [["-dry-run"], []]) {
-      await assertRole(host, { no: absent("data"), app: named("app", { depends_on: "no" }) }, {
-        no: "pass",
-        app: /^(refused|fail): .*app would bring data, which another check wants absent/,
-      }, flags);
+      await assertRole(
+        host,
+        { no: absent("data"), app: named("app", { depends_on: "no" }) },
+        {
+          no: "pass",
+          app: /^(refused|fail): .*app would bring data, which another check wants absent/,
+        },
+        flags,
+      );
     }
     const elsewhere = { only_if: { type: "file_exists", path: "/none" } };
     await assertRole(host, {
@@ -231,20 +240,25 @@ export function testResolver(tool: Tool, name: string, options: ContainerOptions
 
     // The check that would make room is for other hosts.
     const [old, next] = [named("mail-a", { absent: true }), named("mail-b")];
-    await assertRole(host, { old: { ...old, ...elsewhere }, next }, {
-      old: /^skipped/,
-      next: /^fail: .*mail-a/,
-    });
+    await assertRole(
+      host,
+      { old: { ...old, ...elsewhere }, next },
+      { old: /^skipped/, next: /^fail: .*mail-a/ },
+    );
     await assertRole(host, { old }, /^refused: it is needed by reports,/, ["-dry-run"]);
     await assertRole(host, { old, next }, /^would (remove mail-a|install mail-b) 1-1$/, [
       "-dry-run",
     ]);
-    await assertRole(host, { old, next, bad: named("broken"), reports: named("reports") }, {
-      old: "repaired: removed mail-a 1-1",
-      next: /^repaired: installed mail-b( 1-1)?$/,
-      bad: /^fail: /,
-      reports: "pass",
-    });
+    await assertRole(
+      host,
+      { old, next, bad: named("broken"), reports: named("reports") },
+      {
+        old: "repaired: removed mail-a 1-1",
+        next: /^repaired: installed mail-b( 1-1)?$/,
+        bad: /^fail: /,
+        reports: "pass",
+      },
+    );
     await assertRole(host, { next, reports: named("reports") }, "pass");
 
     await host.sh("echo edited >/etc/app.conf");
@@ -256,9 +270,10 @@ export function testResolver(tool: Tool, name: string, options: ContainerOptions
     await assertRole(host, purged, /^repaired: (purged app|removed docs)/);
     await host.sh("! ls /etc/app.conf*");
     if (tool === "zypper") return;
-    await assertRole(host, { app: named("app"), no: absent("doc?", { repair: false }) }, {
-      app: /^repaired: installed app( 1-1)?$/,
-      no: "pass",
-    });
+    await assertRole(
+      host,
+      { app: named("app"), no: absent("doc?", { repair: false }) },
+      { app: /^repaired: installed app( 1-1)?$/, no: "pass" },
+    );
   }, options);
 }

@@ -368,8 +368,11 @@ export const OUTPUT_CASES: Readonly<Record<string, OutputCase>> = {
   signing_key: keyMade({ file: undefined, text: "-----BEGIN\nEND-----\n", trusted: "ada ssh x" }),
   signing_key_file: keyMade({ file: "k", text: "-----BEGIN\nEND-----\n", trusted: "ada ssh x" }),
   good_file: validated([], ["hosts", "motd"]),
-  bad_file: validated([
-    { line: 1, column: 20, check: "hosts", field: "type", message: "is unknown: \x1b[31m" },
-    { message: "the file holds no check" },
-  ], []),
+  bad_file: validated(
+    [
+      { line: 1, column: 20, check: "hosts", field: "type", message: "is unknown: \x1b[31m" },
+      { message: "the file holds no check" },
+    ],
+    [],
+  ),
 };

@@ -171,18 +171,22 @@ export const SCREEN_CASES = {
     [scheduleOf("shop")],
     ["web-1", "web-2"].map((name) => memberOf(name, { shop: 0 })),
   ),
-  status_burning: status(["audit", "database", "shop"].map((name) => scheduleOf(name)), [
-    memberOf("db-1", { database: 7_500 }),
-    memberOf("web-1", { audit: 200_000, shop: 0 }),
-    memberOf("web-2", { shop: 130 }),
-    memberOf("web-3", { shop: 0 }, { ...FAILED, heardAtMs: ago(400), failedAtMs: ago(300) }),
-  ], [{
-    id: "5f0c",
-    kind: "maintenance",
-    nodes: ["web-3"],
-    endsAtMs: ago(-3_000),
-    comment: "new disk",
-  }]),
+  status_burning: status(
+    ["audit", "database", "shop"].map((name) => scheduleOf(name)),
+    [
+      memberOf("db-1", { database: 7_500 }),
+      memberOf("web-1", { audit: 200_000, shop: 0 }),
+      memberOf("web-2", { shop: 130 }),
+      memberOf("web-3", { shop: 0 }, { ...FAILED, heardAtMs: ago(400), failedAtMs: ago(300) }),
+    ],
+    [{
+      id: "5f0c",
+      kind: "maintenance",
+      nodes: ["web-3"],
+      endsAtMs: ago(-3_000),
+      comment: "new disk",
+    }],
+  ),
   status_one_failure: status([scheduleOf("database")], [memberOf("db-1", { database: 40 })]),
   status_paused_and_waiting: status(
     [scheduleOf("database"), scheduleOf("shop", { paused: true }), scheduleOf("yearly")],

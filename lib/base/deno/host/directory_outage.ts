@@ -35,10 +35,12 @@ grep -qisE '^[[:space:]]*security *= *(ads|domain)' /etc/samba/smb.conf && repor
  * By source in nsswitch.conf: a script that exits with 0 if the source is set up, but down. Distributions list
  * sources that nobody has set up, and those are always unavailable.
  */
-const SCRIPTS: ReadonlyMap<string, string> = new Map([["ldap", LDAP_SCRIPT], ["sss", SSSD_SCRIPT], [
-  "nis",
-  NIS_SCRIPT,
-], ["winbind", WINBIND_SCRIPT]]);
+const SCRIPTS: ReadonlyMap<string, string> = new Map([
+  ["ldap", LDAP_SCRIPT],
+  ["sss", SSSD_SCRIPT],
+  ["nis", NIS_SCRIPT],
+  ["winbind", WINBIND_SCRIPT],
+]);
 
 /** The first of these sources that is set up, but unavailable. Rejects with `HostError`. */
 export async function findUnavailableSource(

@@ -116,11 +116,14 @@ Deno.test("calls that wait for the helper of their path stall too", async () => 
   const calls = new StallGuard(time);
   const stalls = [0, 0];
   const found = stalls.map((_, index) =>
-    calls.run({ path: "/m/x", helper: () => new Promise(() => {}) }, {
-      stalled: () => {
-        stalls[index] = (stalls[index] ?? 0) + 1;
+    calls.run(
+      { path: "/m/x", helper: () => new Promise(() => {}) },
+      {
+        stalled: () => {
+          stalls[index] = (stalls[index] ?? 0) + 1;
+        },
       },
-    }).catch((error) => error.message)
+    ).catch((error) => error.message)
   );
   await time.pass(1_000);
   assertEquals(stalls.every((count) => count > 0), true);

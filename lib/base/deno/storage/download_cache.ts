@@ -48,10 +48,10 @@ export function openDownloadCache(directory: string | undefined): DownloadCache 
       else attempt(() => evict(own));
       const keep = (sha256: string, url: string) => {
         const isKept = own !== undefined && attempt(() => {
-              Deno.writeTextFileSync(`${own}/${sha256}${URLS}`, `${url}\n`, { append: true });
-              Deno.renameSync(path, `${own}/${sha256}`);
-              return true;
-            }) === true;
+          Deno.writeTextFileSync(`${own}/${sha256}${URLS}`, `${url}\n`, { append: true });
+          Deno.renameSync(path, `${own}/${sha256}`);
+          return true;
+        }) === true;
         if (!isKept) remove();
         return isKept;
       };

@@ -155,9 +155,11 @@ export function parseTime(text: string, layout: string): ZonedTime | undefined {
     } else if (/^[-Z]/.test(part)) {
       const numeric = `[+-]${part.slice(1).replaceAll(/\d/g, "\\d")}`;
       offset = parseOffset(take(part.startsWith("Z") ? `Z|${numeric}` : numeric));
-    } else {nanoseconds = takeFraction(
+    } else {
+      nanoseconds = takeFraction(
         part[1] === "9" ? "[.,]\\d+|" : `[.,]\\d{${part.length - 1}}`,
-      );}
+      );
+    }
   }
   const { year, month, day, yearDay, hour12, minute, second } = fields;
   const written = fields.hour || hour12;

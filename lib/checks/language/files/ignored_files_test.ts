@@ -12,11 +12,14 @@ async function listWarned(fields: object): Promise<string> {
     check.content ??= FILES.whole;
   }
   const warned = [];
-  await loadChecks({ paths: ["a.json"], warn: (each) => warned.push(each) }, {
-    read: (path) =>
-      Promise.resolve(new TextEncoder().encode(FILES[path] ?? JSON.stringify({ check }))),
-    list: () => Promise.resolve(undefined),
-  });
+  await loadChecks(
+    { paths: ["a.json"], warn: (each) => warned.push(each) },
+    {
+      read: (path) =>
+        Promise.resolve(new TextEncoder().encode(FILES[path] ?? JSON.stringify({ check }))),
+      list: () => Promise.resolve(undefined),
+    },
+  );
   return warned.filter(({ message }) => /ignores the (file|job)|cron (misreads|ends)/.test(message))
     .map(({ field }) => field)
     .join();

@@ -7,19 +7,24 @@ import { loadChecks, type LoadOptions, loadWritten } from "./load.ts";
 type Disk = Readonly<Record<string, string>>;
 
 function load(disk: Disk, options: Partial<LoadOptions> = {}) {
-  return loadChecks({ paths: Object.keys(disk).slice(0, 1), ...options }, {
-    read: (path) => {
-      const text = disk[path];
-      if (text === undefined) return Promise.reject(new UsageError(`${path} does not exist`));
-      return Promise.resolve(new TextEncoder().encode(text));
+  return loadChecks(
+    { paths: Object.keys(disk).slice(0, 1), ...options },
+    {
+      read: (path) => {
+        const text = disk[path];
+        if (text === undefined) return Promise.reject(new UsageError(`${path} does not exist`));
+        return Promise.resolve(new TextEncoder().encode(text));
+      },
+      list: (path) => {
+        const inside = path === "." ? "" : `${path}/`;
+        const names = Object.keys(disk).filter((each) => each.startsWith(inside))
+          .map((each) => each.slice(inside.length).split("/")[0] ?? "");
+        return Promise.resolve(
+          names.length > 0 && !(path in disk) ? [...new Set(names)] : undefined,
+        );
+      },
     },
-    list: (path) => {
-      const inside = path === "." ? "" : `${path}/`;
-      const names = Object.keys(disk).filter((each) => each.startsWith(inside))
-        .map((each) => each.slice(inside.length).split("/")[0] ?? "");
-      return Promise.resolve(names.length > 0 && !(path in disk) ? [...new Set(names)] : undefined);
-    },
-  });
+  );
 }
 
 async function problems(disk: Disk, options?: Partial<LoadOptions>): Promise<string[]> {
@@ -200,9 +205,12 @@ Deno.test("a check depends on those of other files, and an error names its own f
 
 Deno.test("the name of the JSON Schema is not among the written checks", async () => {
   const text = JSON_FILE.replace("{", '{"$schema": "checks.schema.json",');
-  const written = await loadWritten({ paths: ["a.json"] }, {
-    read: () => Promise.resolve(new TextEncoder().encode(text)),
-    list: () => Promise.resolve(undefined),
-  });
+  const written = await loadWritten(
+    { paths: ["a.json"] },
+    {
+      read: () => Promise.resolve(new TextEncoder().encode(text)),
+      list: () => Promise.resolve(undefined),
+    },
+  );
   assertEquals(written.map(({ name }) => name), ["hosts", "shell"]);
 });

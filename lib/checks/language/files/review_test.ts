@@ -98,10 +98,10 @@ Deno.test("the flags of a pattern count, and are sent inside its expression", as
   assertEquals(["Level DEBUG", "info"].map(matches("!/^level/ism")), [false, true]);
   const { fields } = await load(`type: command, command: x, stdout: ["!/a/i", "/{{tags.b}}/i"],
     stderr: {not: {have-patterns: ["/^c/ms"]}}`);
-  assertEquals([fields.stdout, fields.stderr], [
-    ["!/(?i)a/", "/(?i){{tags.b}}/"],
-    { not: { "have-patterns": ["/(?ms)^c/"] } },
-  ]);
+  assertEquals(
+    [fields.stdout, fields.stderr],
+    [["!/(?i)a/", "/(?i){{tags.b}}/"], { not: { "have-patterns": ["/(?ms)^c/"] } }],
+  );
 });
 
 Deno.test("a path that ends like flags stays a text, with a warning if it could be either", async () => {

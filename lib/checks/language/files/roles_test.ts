@@ -96,19 +96,20 @@ Deno.test("a template gets the parameters of its include, also one that names a 
   };
   const [{ fields }] = await load(files, { warn: ({ message }) => assertEquals(message, "") });
   const { text, variables } = unpackTemplate(fields.content);
-  assertEquals([text, variables[0].values], [
-    '{{vars.n}} {{secrets.a | json}} {{"vars.key"}}',
-    { n: "a" },
-  ]);
+  assertEquals(
+    [text, variables[0].values],
+    ['{{vars.n}} {{secrets.a | json}} {{"vars.key"}}', { n: "a" }],
+  );
   const twice = include("with: { n: a, key: 1 }", "with: { n: a, key: 2 }");
   assertMatch(await problemsOf({ ...files, "c.yaml": twice }), /differs between two includes/);
 });
 
 Deno.test("an unused parameter gets one warning; include and defaults can name checks", async () => {
   const warnings = [];
-  await load({ "c.yaml": `\n${include('for: [a, b], with: { name: "{{item}}", prot: 1 }')}` }, {
-    warn: (each) => warnings.push(formatProblem(each)),
-  });
+  await load(
+    { "c.yaml": `\n${include('for: [a, b], with: { name: "{{item}}", prot: 1 }')}` },
+    { warn: (each) => warnings.push(formatProblem(each)) },
+  );
   assertMatch(warnings.join("\n"), /^line 2, .*"prot", which its file does not use.*"port"$/);
   const named = "defaults: { type: package, name: a }\ninclude: { type: package, name: b }";
   assertEquals((await load({ "c.yaml": named })).map(({ name }) => name), ["defaults", "include"]);

@@ -283,10 +283,13 @@ user: {other: *root}
   const tagged = await loadWithWarnings(
     "file:\n  /a:\n    exists: true\n    contents:\n    - !bad\n",
   );
-  assertEquals([tagged.checks[0]?.fields.content, ...tagged.warnings], [
-    [""],
-    'line 5, column 7: YAML drops "!bad" as a tag; if it is part of a string, put the string in quotes',
-  ]);
+  assertEquals(
+    [tagged.checks[0]?.fields.content, ...tagged.warnings],
+    [
+      [""],
+      'line 5, column 7: YAML drops "!bad" as a tag; if it is part of a string, put the string in quotes',
+    ],
+  );
   assertEquals((await loadWithWarnings("user: {a: {exists: true}}\n---\n# end\n")).warnings, []);
 });
 

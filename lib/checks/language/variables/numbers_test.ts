@@ -6,10 +6,13 @@ import { loadChecks, loadWritten } from "../files/load.ts";
 async function load(fields, line) {
   const name = fields.includes("for:") ? "'a{{item}}'" : "a";
   const disk = { "a.yaml": `${name}: {${fields}}`, "v.toml": line };
-  const [check] = await loadChecks({ paths: ["a.yaml"], variableFiles: ["v.toml"] }, {
-    read: (path) => Promise.resolve(new TextEncoder().encode(disk[path])),
-    list: () => Promise.resolve(undefined),
-  });
+  const [check] = await loadChecks(
+    { paths: ["a.yaml"], variableFiles: ["v.toml"] },
+    {
+      read: (path) => Promise.resolve(new TextEncoder().encode(disk[path])),
+      list: () => Promise.resolve(undefined),
+    },
+  );
   return check;
 }
 
@@ -46,10 +49,14 @@ Deno.test("convert keeps a long integer with or without its quotes", async () =>
     for (
       const text of [`a: {${json(value)}}`, `include: [{file: role.yaml, with: {n: ${value}}}]`]
     ) {
-      const written = await loadWritten({ paths: ["a.yaml"] }, {
-        read: (path) => Promise.resolve(new TextEncoder().encode(path === "a.yaml" ? text : role)),
-        list: () => Promise.resolve(undefined),
-      });
+      const written = await loadWritten(
+        { paths: ["a.yaml"] },
+        {
+          read: (path) =>
+            Promise.resolve(new TextEncoder().encode(path === "a.yaml" ? text : role)),
+          list: () => Promise.resolve(undefined),
+        },
+      );
       assertStringIncludes(await yamlOf(written), `id: ${value}\n`);
     }
   }

@@ -11,11 +11,14 @@ async function listShown(files, variables) {
     return Promise.resolve(new TextEncoder().encode(text));
   };
   const given = [];
-  await loadChecks({
-    paths: ["role.json"],
-    inlineVariables: [JSON.stringify(variables)],
-    onVariables: (each) => given.push(each),
-  }, { read, list: () => Promise.resolve(undefined) });
+  await loadChecks(
+    {
+      paths: ["role.json"],
+      inlineVariables: [JSON.stringify(variables)],
+      onVariables: (each) => given.push(each),
+    },
+    { read, list: () => Promise.resolve(undefined) },
+  );
   return Object.fromEntries(given[0].listValues().map(({ name, shown }) => [name, shown]));
 }
 
@@ -46,10 +49,9 @@ Deno.test("no value is shown that looks like a password, is long, or differs by 
     map: { a: 1 },
   };
   const content = "{{vars.api_token}} {{vars.url}} {{vars.long}} {{vars.port}} {{vars.map.a}}";
-  const shown = await listShown({ "role.json": { conf: file("/conf", { content }) } }, {
-    ...hidden,
-    unused: 1,
-    "member web-1": { port: 2 },
-  });
+  const shown = await listShown(
+    { "role.json": { conf: file("/conf", { content }) } },
+    { ...hidden, unused: 1, "member web-1": { port: 2 } },
+  );
   assertEquals(shown, Object.fromEntries(Object.keys(hidden).map((name) => [name, undefined])));
 });

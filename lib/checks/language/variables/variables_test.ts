@@ -13,10 +13,13 @@ function load(
   { others = {}, ...options }: Partial<LoadOptions> & { others?: Record<string, string> } = {},
 ): Promise<Check[]> {
   const files: Readonly<Record<string, string>> = { "a.yaml": text, ...others };
-  return loadChecks({ paths: ["a.yaml"], ...options }, {
-    read: (path) => Promise.resolve(new TextEncoder().encode(files[path])),
-    list: () => Promise.resolve(undefined),
-  });
+  return loadChecks(
+    { paths: ["a.yaml"], ...options },
+    {
+      read: (path) => Promise.resolve(new TextEncoder().encode(files[path])),
+      list: () => Promise.resolve(undefined),
+    },
+  );
 }
 
 /** The problems of a file, each without its place. */

@@ -41,12 +41,11 @@ const CASES: readonly (readonly [FieldValue, FieldValue, FieldValue])[] = [
   [{ "have-key": { "have-prefix": "a" } }, { ab: 1 }, { ba: 1 }],
   [{ "contain-element": { ge: 46 } }, ["x", "46"], ["x", "45"]],
   [{ "contain-elements": [{ ge: 2 }, { ge: 1 }] }, [1, 2], [1, 1]],
-  [{ "consist-of": ["foo", { "have-prefix": "m" }, "bar"] }, ["bar", "moo", "foo"], [
-    "bar",
-    "moo",
-    "foo",
-    "x",
-  ]],
+  [
+    { "consist-of": ["foo", { "have-prefix": "m" }, "bar"] },
+    ["bar", "moo", "foo"],
+    ["bar", "moo", "foo", "x"],
+  ],
   [{ "semver-constraint": ">=1.2.0 <2.0.0 || 3.x" }, ["1.2.0", "3.9.9"], ["1.2.0", "2.0.0"]],
   [{ "semver-constraint": "!=1.2.3" }, "1.2.4", "1.2.3"],
   [{ "semver-constraint": "> 1.2.x" }, "1.3.0", "1.2.9"],

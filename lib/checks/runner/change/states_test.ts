@@ -41,9 +41,12 @@ Deno.test("only an automatic restart counts as a crash", () => {
   const crashes = (now) =>
     hasCrashedSince(RUNNING, { ...RUNNING, isAwaitingRestart: false, ...now });
   assertEquals(
-    [{ invocation: "b" }, { restarts: 4 }, { invocation: "b", restarts: 1 }, {
-      isAwaitingRestart: true,
-    }].map(crashes),
+    [
+      { invocation: "b" },
+      { restarts: 4 },
+      { invocation: "b", restarts: 1 },
+      { isAwaitingRestart: true },
+    ].map(crashes),
     [false, false, true, true],
   );
 });

@@ -505,13 +505,10 @@ export class ChangeSteps {
   async #carryOut(task: Task, operations: readonly Operation[]): Promise<void> {
     if (operations.length === 0) return;
     const { run: { sentAtMs }, check, revealed, retainAs, reviewAs } = task;
-    const call = planCall({ operations }, {
-      after: undefined,
-      sentAtMs,
-      change: this.#id,
-      retainAs,
-      reviewAs,
-    });
+    const call = planCall(
+      { operations },
+      { after: undefined, sentAtMs, change: this.#id, retainAs, reviewAs },
+    );
     const words = (operation: Operation) => revealed.reason(operation.words ?? "") || [];
     this.#lasting.push(...operations.filter(isLasting).flatMap(words));
     await this.#run(task, {

@@ -32,9 +32,13 @@ testAdvice(
 testAdvice("the advice on a refused edit without a format works", "file_lines", {}, [
   ["[S]\n", { lines: k({ section: "s" }) }, /as in the file/, { lines: k({ section: "S" }) }],
   ["k = a \\\n  b\n", { lines: k() }, /half of a value.*set "format"/, { format: "ini" }],
-  ["[s]\nk = 1\n  b = 1\n", { lines: k({ section: "s" }) }, /could be a setting.*set "format"/, {
-    format: "plain",
-  }, { format: "indented" }],
+  [
+    "[s]\nk = 1\n  b = 1\n",
+    { lines: k({ section: "s" }) },
+    /could be a setting.*set "format"/,
+    { format: "plain" },
+    { format: "indented" },
+  ],
   [
     "[s]\nk = 1\n[b] // c\nk = 1\n",
     { lines: k({ section: "s" }) },
@@ -69,9 +73,13 @@ testAdvice("the advice on a refused edit without a format works", "file_lines", 
     { lines: { line: "deb https://a", replaces: "^deb http://(.*)" } },
     { lines: { line: "deb https://\\1", replaces: "^deb http://(?:.*)" } },
   ],
-  [TWO_SECTIONS, { lines: { absent: "^.t.$" } }, /"format" to ini .*, or list its lines/, {
-    format: "ini",
-  }, { lines: [{ absent: "^.t.$" }, "k = 1"] }],
+  [
+    TWO_SECTIONS,
+    { lines: { absent: "^.t.$" } },
+    /"format" to ini .*, or list its lines/,
+    { format: "ini" },
+    { lines: [{ absent: "^.t.$" }, "k = 1"] },
+  ],
   [
     "backend a\n  mode tcp\nbackend b\n  mode http\n",
     { lines: { absent: "^backend b" } },
@@ -84,21 +92,33 @@ testAdvice("the advice on a refused edit without a format works", "file_lines", 
 ]);
 
 testAdvice("the advice on a refused edit of an INI file works", "file_lines", { format: "ini" }, [
-  [TWO_SECTIONS, { lines: k() }, /select one with "section", or set "each: true"/, {
-    lines: k({ section: "s" }),
-  }, { lines: k({ each: true }) }],
-  ["[s]\n[t]\n", { lines: k() }, /name one in "section", or write section: ""/, {
-    lines: k({ section: "s" }),
-  }, { lines: k({ section: "" }) }],
+  [
+    TWO_SECTIONS,
+    { lines: k() },
+    /select one with "section", or set "each: true"/,
+    { lines: k({ section: "s" }) },
+    { lines: k({ each: true }) },
+  ],
+  [
+    "[s]\n[t]\n",
+    { lines: k() },
+    /name one in "section", or write section: ""/,
+    { lines: k({ section: "s" }) },
+    { lines: k({ section: "" }) },
+  ],
   ["[s]\n[s]\n", { lines: { section: "s", line: "k = 2" } }, /"each: true" and "replaces"/, {
     lines: k({ section: "s", each: true }),
   }],
   ["[s]\n  k = 1\n", { lines: k({ replaces: "^k" }) }, /begin its expression with \^\\s\*/, {
     lines: k(),
   }],
-  ["k = 1\n  b = 1\n", { lines: k() }, /to indented if .* or to plain/, { format: "indented" }, {
-    format: "plain",
-  }],
+  [
+    "k = 1\n  b = 1\n",
+    { lines: k() },
+    /to indented if .* or to plain/,
+    { format: "indented" },
+    { format: "plain" },
+  ],
   ["k = C:\\\nb = 1\n", { lines: k() }, /set "format" to plain/, { format: "plain" }],
 ]);
 
@@ -117,9 +137,13 @@ testAdvice("the advice on a refused edit of an indented file works", "file_lines
   [MASTER, { lines: ["smtp inet", "  -o b=1"] }, /give item 1 "replaces"/, {
     lines: [{ line: "smtp inet", replaces: "^smtp" }, "  -o b=1"],
   }],
-  [MASTER, { lines: "  -o b=1" }, /remove its indentation, or name that value in "section"/, {
-    lines: "-o b=1",
-  }, { lines: { section: "smtp", line: "  -o b=1" } }],
+  [
+    MASTER,
+    { lines: "  -o b=1" },
+    /remove its indentation, or name that value in "section"/,
+    { lines: "-o b=1" },
+    { lines: { section: "smtp", line: "  -o b=1" } },
+  ],
   [MASTER, { lines: { section: "587", line: "-o b=1" } }, /add that block first/, {
     lines: ["587 inet", { section: "587", line: "-o b=1" }],
   }],
@@ -170,9 +194,14 @@ testAdvice("the advice on a refused edit of a file with braces works", "file_lin
 
 Deno.test("the advice on a doubtful edit works", async () => {
   const rows = [
-    [TWO_SECTIONS, k(), /"section", "before" or "each: true"/, { section: "s" }, { each: true }, {
-      before: "^.t",
-    }],
+    [
+      TWO_SECTIONS,
+      k(),
+      /"section", "before" or "each: true"/,
+      { section: "s" },
+      { each: true },
+      { before: "^.t" },
+    ],
     ["[s]\n[t]\n", k(), /"section" or "before"/, { section: "s" }, { before: "^.t" }],
     ["k = 1\nk_max = 1\n", k(), /match the whole key/, { replaces: "^#?k[\\s=]" }],
   ];
@@ -202,9 +231,10 @@ Deno.test("the advice on a suspicious item works", () => {
     }]],
     [[{ absent: "ALL=(ALL)" }], /between \\Q and \\E/, [{ absent: "\\QALL=(ALL)\\E" }]],
     [[{ absent: "a=$PATH" }], /between \\Q and \\E/, [{ absent: "\\Qa=$PATH\\E" }]],
-    [[{ absent: "^a\\s\\+b" }], /write \+ for the operator/, [{ absent: "^a\\s+b" }, {
-      absent: "^a\\s[+]b",
-    }]],
+    [[{ absent: "^a\\s\\+b" }], /write \+ for the operator/, [
+      { absent: "^a\\s+b" },
+      { absent: "^a\\s[+]b" },
+    ]],
     [[{ section: "s", line: "k = 2" }], /replaces: "\^#\?KEY \*="/, [
       k({ section: "s", replaces: "^#?k *=" }),
     ]],

@@ -52,9 +52,11 @@ Deno.test("after file_lines has edited any file, it has the lines and passes", a
     const random = new SeededRandom(seed);
     const pieces = ["a 1", "#a", "b", "c", " ", "\n", "\n", "\r\n", "\xe9"];
     const before = Array.from({ length: random.below(12) }, () => random.pick(pieces)).join("");
-    const rules = [{ line: "a 2", replaces: "^#a", before: "c" }, { line: "b", replaces: "b" }, {
-      absent: "^c",
-    }]
+    const rules = [
+      { line: "a 2", replaces: "^#a", before: "c" },
+      { line: "b", replaces: "b" },
+      { absent: "^c" },
+    ]
       .filter((_, index) => index === seed % 3 || random.chance(0.5));
     const after = await editLines(before, rules) ?? before;
     assertEquals(await editLines(after, rules), undefined, `${seed}`);
@@ -200,10 +202,11 @@ Deno.test("an ambiguous edit of a section is refused", async () => {
 
 Deno.test("a surplus line of a value fails, and the same key in another section does not", async () => {
   for (
-    const [text, status] of [["k = 2\n  3", "fail"], ["k = 2\n[s]\nk = 2", "pass"], [
-      "k = 2",
-      "pass",
-    ]]
+    const [text, status] of [
+      ["k = 2\n  3", "fail"],
+      ["k = 2\n[s]\nk = 2", "pass"],
+      ["k = 2", "pass"],
+    ]
   ) {
     const host = new FakeHost();
     host.files.set("/a", `[s]\n${text}`);

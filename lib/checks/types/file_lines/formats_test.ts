@@ -198,10 +198,12 @@ Deno.test("without a format, a doubtful edit warns and names that field", async 
     const { outcome, after } = await editFile("file_lines", { lines }, text);
     assert(after !== text, text);
     if (warning === undefined) assertEquals(outcome.codes, undefined, text);
-    else {assertMatch(
+    else {
+      assertMatch(
         outcome.codes?.[0].text ?? text,
         new RegExp(`${warning.source}.*set "format"`),
-      );}
+      );
+    }
   }
 });
 
@@ -235,10 +237,11 @@ Deno.test("in each format, any file is refused or passes after one repair", asyn
     const random = new SeededRandom(seed);
     const before = Array.from({ length: random.below(7) }, () => random.pick(pieces)).join("\n");
     const scope = () => random.pick([{}, { section: "s" }, { section: "" }, { before: "^c" }]);
-    const other = random.pick([{ absent: "b;" }, { absent: "^s" }, {
-      marker: "# {mark}",
-      block: "x;",
-    }]);
+    const other = random.pick([
+      { absent: "b;" },
+      { absent: "^s" },
+      { marker: "# {mark}", block: "x;" },
+    ]);
     const lines = [set("k 2;", { each: random.chance(0.3), ...scope() }), { ...other, ...scope() }];
     const fields = { lines, format: random.pick(FORMAT_NAMES) };
     const { after, refusal } = await editFile("file_lines", fields, before);

@@ -40,17 +40,20 @@ const RULE: Kind<LineRule> = {
   name: "line",
   isSearched: true,
   schema: {
-    anyOf: [{ type: "string" }, {
-      type: "object",
-      properties: {
-        ...Object.fromEntries(KEYS.map((key) => [
-          key,
-          { type: "string", ...!MAY_BE_EMPTY.includes(key) && { minLength: 1 } },
-        ])),
-        each: { type: "boolean" },
+    anyOf: [
+      { type: "string" },
+      {
+        type: "object",
+        properties: {
+          ...Object.fromEntries(KEYS.map((key) => [
+            key,
+            { type: "string", ...!MAY_BE_EMPTY.includes(key) && { minLength: 1 } },
+          ])),
+          each: { type: "boolean" },
+        },
+        additionalProperties: false,
       },
-      additionalProperties: false,
-    }],
+    ],
   },
   read: (value) => readRule(typeof value === "string" ? { line: value } : value),
 };

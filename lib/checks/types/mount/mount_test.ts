@@ -170,9 +170,12 @@ Deno.test("a mount that the next boot would not repeat fails, as a correction", 
 Deno.test("absent disables the unit of a mount", async () => {
   const host = hostWith("", { "/etc/systemd/system/local-fs.target.wants/a.mount": "" });
   const { reason, steps } = await repair(host, { absent: true });
-  assertEquals([reason, steps], ["mount /a: a.mount is enabled", [
-    "systemctl --no-ask-password --quiet disable -- a.mount",
-  ]]);
+  assertEquals(
+    [reason, steps],
+    ["mount /a: a.mount is enabled", [
+      "systemctl --no-ask-password --quiet disable -- a.mount",
+    ]],
+  );
   assertEquals(["/", "/a-b/é c"].map(nameMountUnit), ["-.mount", "a\\x2db-\\xc3\\xa9\\x20c.mount"]);
 });
 
@@ -184,10 +187,13 @@ Deno.test("swap is found under any of its names, and turned on before it gets it
   assertEquals((await swap({ source: "/dev/b" })).status, "pass");
   assertMatch((await swap({ source: "/dev/b", options: "pri=5" })).steps, /the priority -2/);
   const added = await swap({ source: "/swap", options: ["nofail", "pri=5"] });
-  assertEquals([added.steps, added.fstab], [
-    ["swapon -o pri=5 -- /swap", ...FSTAB],
-    "UUID=1 none swap sw 0 0\n/swap none swap nofail,pri=5 0 0\n",
-  ]);
+  assertEquals(
+    [added.steps, added.fstab],
+    [
+      ["swapon -o pri=5 -- /swap", ...FSTAB],
+      "UUID=1 none swap sw 0 0\n/swap none swap nofail,pri=5 0 0\n",
+    ],
+  );
   assertEquals((await swap({ source: "/swap", absent: true })).status, "pass");
   const removed = await swap({ absent: true });
   assertEquals([removed.steps, removed.fstab], [["swapoff -- /dev/b", ...FSTAB], ""]);

@@ -83,10 +83,10 @@ export const CLOCK: CheckType = defineCheckType({
     }
     const { offsetMs, marginMs } = server === undefined && origin !== undefined
       ? await origin.clockOffset()
-      : await serverOffset({ hostname: other, port }, {
-        services,
-        call: serviceCall(context, within),
-      });
+      : await serverOffset(
+        { hostname: other, port },
+        { services, call: serviceCall(context, within) },
+      );
     const side = offsetMs < 0 ? "ahead of" : "behind";
     return await judge({
       subject: "clock",

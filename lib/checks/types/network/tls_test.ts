@@ -35,11 +35,10 @@ Deno.test("tls compares days, names and protocol", async () => {
   const fields = { days_left: ">=29,<=30", names, protocol: "TLSv1.3" };
   assertEquals(await check({ names: NAMES }, fields), "pass");
   assertMatch(
-    await check({ names: NAMES }, {
-      days_left: ">=60",
-      names: ["other.test"],
-      protocol: "TLSv1.2",
-    }),
+    await check(
+      { names: NAMES },
+      { days_left: ">=60", names: ["other.test"], protocol: "TLSv1.2" },
+    ),
     /^days_left is (29|30) \(expires at .*Z\), expected >=60; names is .*; protocol is "TLSv1.3", /,
   );
 });

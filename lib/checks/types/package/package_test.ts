@@ -22,10 +22,14 @@ table("package", {}, { tool: "apt", hasNewLists: true }, [
   ]],
   [{}, seen(choice({ offers: [offer("1")] }), choice({}, "b")), /offers a, only 1; .* offers b$/],
   [{}, seen(choice({ chosen: offer("1"), present: offer("2"), isDowngrade: true })), /downgrade/],
-  [{ name: "a", version: "2" }, {
-    ...seen(choice({ chosen: offer("2") })),
-    file: { path: "/a.deb", seen: { content: Uint8Array.of(1), other: {} } },
-  }, ["write /a.deb mode=644", "packages install --file=/a.deb a=2"]],
+  [
+    { name: "a", version: "2" },
+    {
+      ...seen(choice({ chosen: offer("2") })),
+      file: { path: "/a.deb", seen: { content: Uint8Array.of(1), other: {} } },
+    },
+    ["write /a.deb mode=644", "packages install --file=/a.deb a=2"],
+  ],
   [{}, seen(installed(offer("1"))), []],
   [{ manual: true }, seen(one({ automatic: [offer("1")] })), ["packages install --manual=a"]],
   [{}, seen(choice({ providers: ["c", "b"] })), /a is a virtual package, provided by b, c;/],

@@ -51,9 +51,11 @@ async function probe(fields, unit, { journal = [], later = unit, memory = undefi
 Deno.test("service: only restarts in quick succession are a crash loop", async () => {
   const loop = "running is false (crash loop, 9 restarts), expected true";
   const after = (ages, fields = {}, restarts = 9) =>
-    probe(fields, { NRestarts: restarts, ActiveEnterTimestamp: ago(ages.at(-1)) }, {
-      journal: ages.map((age) => [RESTART, age]),
-    });
+    probe(
+      fields,
+      { NRestarts: restarts, ActiveEnterTimestamp: ago(ages.at(-1)) },
+      { journal: ages.map((age) => [RESTART, age]) },
+    );
   assertEquals(await after([6, 2]), loop);
   assertEquals(await after([70, 30]), loop);
   assertEquals(await after([2], {}, 1), "pass");
@@ -118,10 +120,11 @@ Deno.test("service: a run that did not end by itself has not succeeded", async (
       [SUCCESS, 900, { INVOCATION_ID: "a" }],
       ...ids.map((id) => [id, 60, { INVOCATION_ID: "b", _BOOT_ID }]),
     ];
-    const reason = await probe({ name, succeeded: "<1h" }, { ...idle, ...unit }, {
-      journal,
-      memory,
-    });
+    const reason = await probe(
+      { name, succeeded: "<1h" },
+      { ...idle, ...unit },
+      { journal, memory },
+    );
     return /with (.*) 1m\w* ago/.exec(reason)?.[1] ?? reason;
   };
   assertEquals(await how({}, [STARTED, SUCCESS]), "pass");

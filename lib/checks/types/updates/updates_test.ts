@@ -65,10 +65,11 @@ Deno.test("updates: an old list lets a check fail but not pass, unless list_age 
 Deno.test("updates: a query is repeated if a refresh has removed the cache that it was building", async () => {
   const lost = "E: Problem renaming the file /var/cache/apt/pkgcache.bin.EnrWp6";
   const failure = (cause) => `error: apt cannot list the pending updates: ${cause}`;
-  const rows = [[[lost, lost], "pass"], [[lost, lost, lost], failure(lost)], [
-    ["E: x"],
-    failure("E: x"),
-  ]];
+  const rows = [
+    [[lost, lost], "pass"],
+    [[lost, lost, lost], failure(lost)],
+    [["E: x"], failure("E: x")],
+  ];
   for (const [errors, expected] of rows) {
     const host = withApt([0, 0], []);
     const { inspect } = host;

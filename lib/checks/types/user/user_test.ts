@@ -12,105 +12,109 @@ const OPEN = { hash: "$6$a" };
 const LOCKED = { ...OPEN, hasExpired: true, isPasswordLocked: true };
 const HOME = ["directory /home/app", "directory /home/app/.ssh"];
 
-table("user", { name: "app" }, {
-  user: APP,
-  ownIds: [7],
-  home: "/home/app",
-  groups: ["app"],
-  knownGroups: ["adm"],
-}, [
-  [{}, { user: undefined }, ["useradd -m -p * -K PASS_MAX_DAYS=-1 -U -- app", NOTE]],
-  [{}, { user: undefined, knownGroups: ["app"] }, [
-    "useradd -m -p * -K PASS_MAX_DAYS=-1 -g app -- app",
-    NOTE,
-  ]],
-  [{ gid: 4, groups: ["ops"] }, { user: undefined }, [
-    "useradd -m -p * -K PASS_MAX_DAYS=-1 -g 4 -G ops -- app after group ops",
-    NOTE,
-  ]],
-  [{ password_hash: "$6$a" }, { user: undefined }, [
-    "useradd -m -p * -U -- app",
-    NOTE,
-    "chpasswd -e",
-  ]],
-  [{ password_hash: "*" }, { login: { ...OPEN, ages: true } }, [
-    "chpasswd -e",
-    "chage -M -1 -- app",
-  ]],
-  [{}, { login: { hash: "*", blockedOnDay: 20000 } }, ["chage -M -1 -d 20000 -- app"]],
-  [{ groups: ["app", "adm"] }, {}, ["usermod -a -G adm -- app"]],
-  [{ uid: 1500, shell: "/bin/bash" }, {}, ["usermod -s /bin/bash -- app"]],
-  [{ shell: "/bin/bsah" }, { lacksShell: true }, [
-    "usermod -s /bin/bsah -- app after path /bin/bsah",
-  ]],
-  [{ locked: false }, { login: { ...OPEN, inactiveOnDay: 20000 } }, ["chage -d 20000 -- app"]],
-  [{ password_hash: "$6$a" }, { login: { ...OPEN, inactiveOnDay: 20000 } }, /is inactive/],
-  [{ uid: 9 }, { ownIds: [1500] }, /never renumbers the daemon's own user/],
-  [{ absent: true }, {}, ["usermod -e 1 -- app", "userdel -- app"]],
-  [{ home: "/nonexistent" }, { user: undefined, home: "/nonexistent" }, [
-    "useradd -M -p * -K PASS_MAX_DAYS=-1 -U -d /nonexistent -- app",
-    "note-owners app /nonexistent",
-  ]],
-  [{ system: true, create_home: false, group: "adm", locked: true }, { user: undefined }, [
-    "useradd -M -r -p !* -e 1 -g adm -- app",
-    "usermod -e 1 -- app",
-    NOTE,
-  ]],
-  [{ group: "app" }, { user: undefined, formerId: 1200 }, [
-    "useradd -m -p * -K PASS_MAX_DAYS=-1 -U -u 1200 -- app",
-    NOTE,
-  ]],
-  [{ group: "ops" }, { primary: "app" }, ["usermod -g ops -- app after group ops"]],
-  [{ home: "/home/app" }, { lacksHome: true }, ["directory /home/app"]],
-  [{ locked: true, shell: "/bin/false", uid: 9, groups: ["ops"] }, {
-    login: OPEN,
-    otherGroups: ["sudo"],
-  }, [
-    "usermod -L -e 1 -- app",
-    "usermod -s /bin/false -- app",
-    "gpasswd -d app -- sudo",
-    "usermod -u 9 -a -G ops -- app after group ops",
-  ]],
-  [{}, { otherGroups: ["sudo"], obstacle: "no" }, [
-    "gpasswd -d app -- sudo",
-    "refuse removed app from group sudo, but no",
-  ]],
-  [{ locked: true }, { login: OPEN, user: { ...APP, id: 0 } }, /never locks root/],
-  [{ locked: true }, { login: OPEN, ownIds: [1500] }, /never locks the daemon's own user/],
-  [{ locked: false }, { login: LOCKED }, ["chpasswd -e", "usermod -e  -- app"]],
-  [{ password_hash: "$6$a" }, { login: LOCKED }, /has expired, so it cannot log in/],
-  [{ absent: true, end_processes: true }, { processes: ["sleep 5"] }, [
-    "usermod -e 1 -- app",
-    "end-processes app 1500",
-    "userdel -- app",
-  ]],
-  [{ absent: true, end_processes: true }, { processes: ["sleep 5"], namesake: "twin" }, [
-    "usermod -e 1 -- app",
-    "userdel -- app",
-  ]],
-  [{}, { keys: NO_KEYS, home: "/nonexistent" }, /cannot contain keys/],
-  [{}, { keys: { ...NO_KEYS, badHome: "it is bert's" } }, /it is bert's; a repair does not change/],
-  [{ absent: true }, { user: { ...APP, id: 0 } }, /never removes a user with the id of root/],
-  [{}, { keys: NO_KEYS }, []],
-  [{ ssh_keys: [] }, { keys: NO_KEYS, home: "/nonexistent" }, []],
-  [{ ssh_keys: [] }, { keys: LAST_KEY }, [...HOME, "write /home/app/.ssh/authorized_keys"]],
-  [{ ssh_keys: [] }, { keys: LAST_KEY, user: { ...APP, id: 0 } }, /last key of .* id of root/],
-  [{ ssh_keys: [] }, { keys: LAST_KEY, ownIds: [1500] }, /last key of the daemon's own user/],
-  [{}, { keys: { ...NO_KEYS, missing: [{ line: "key", comment: "" }] } }, [
-    ...HOME,
-    "write /home/app/.ssh/authorized_keys key",
-  ]],
-  [{}, { keys: { ...NO_KEYS, unusable: [".ssh", ".ssh/authorized_keys"] } }, [
-    ...HOME,
-    "attributes /home/app/.ssh mode=700 owner=app groupOf=app",
-    "write /home/app/.ssh/authorized_keys mode=600 owner=app groupOf=app",
-  ]],
-  [{}, { keys: { ...NO_KEYS, unwanted: [{ file: "authorized_keys2", comment: "" }] } }, [
-    ...HOME,
-    "write /home/app/.ssh/authorized_keys2",
-    "write /home/app/.ssh/authorized_keys",
-  ]],
-]);
+table(
+  "user",
+  { name: "app" },
+  { user: APP, ownIds: [7], home: "/home/app", groups: ["app"], knownGroups: ["adm"] },
+  [
+    [{}, { user: undefined }, ["useradd -m -p * -K PASS_MAX_DAYS=-1 -U -- app", NOTE]],
+    [{}, { user: undefined, knownGroups: ["app"] }, [
+      "useradd -m -p * -K PASS_MAX_DAYS=-1 -g app -- app",
+      NOTE,
+    ]],
+    [{ gid: 4, groups: ["ops"] }, { user: undefined }, [
+      "useradd -m -p * -K PASS_MAX_DAYS=-1 -g 4 -G ops -- app after group ops",
+      NOTE,
+    ]],
+    [{ password_hash: "$6$a" }, { user: undefined }, [
+      "useradd -m -p * -U -- app",
+      NOTE,
+      "chpasswd -e",
+    ]],
+    [{ password_hash: "*" }, { login: { ...OPEN, ages: true } }, [
+      "chpasswd -e",
+      "chage -M -1 -- app",
+    ]],
+    [{}, { login: { hash: "*", blockedOnDay: 20000 } }, ["chage -M -1 -d 20000 -- app"]],
+    [{ groups: ["app", "adm"] }, {}, ["usermod -a -G adm -- app"]],
+    [{ uid: 1500, shell: "/bin/bash" }, {}, ["usermod -s /bin/bash -- app"]],
+    [{ shell: "/bin/bsah" }, { lacksShell: true }, [
+      "usermod -s /bin/bsah -- app after path /bin/bsah",
+    ]],
+    [{ locked: false }, { login: { ...OPEN, inactiveOnDay: 20000 } }, ["chage -d 20000 -- app"]],
+    [{ password_hash: "$6$a" }, { login: { ...OPEN, inactiveOnDay: 20000 } }, /is inactive/],
+    [{ uid: 9 }, { ownIds: [1500] }, /never renumbers the daemon's own user/],
+    [{ absent: true }, {}, ["usermod -e 1 -- app", "userdel -- app"]],
+    [{ home: "/nonexistent" }, { user: undefined, home: "/nonexistent" }, [
+      "useradd -M -p * -K PASS_MAX_DAYS=-1 -U -d /nonexistent -- app",
+      "note-owners app /nonexistent",
+    ]],
+    [{ system: true, create_home: false, group: "adm", locked: true }, { user: undefined }, [
+      "useradd -M -r -p !* -e 1 -g adm -- app",
+      "usermod -e 1 -- app",
+      NOTE,
+    ]],
+    [{ group: "app" }, { user: undefined, formerId: 1200 }, [
+      "useradd -m -p * -K PASS_MAX_DAYS=-1 -U -u 1200 -- app",
+      NOTE,
+    ]],
+    [{ group: "ops" }, { primary: "app" }, ["usermod -g ops -- app after group ops"]],
+    [{ home: "/home/app" }, { lacksHome: true }, ["directory /home/app"]],
+    [
+      { locked: true, shell: "/bin/false", uid: 9, groups: ["ops"] },
+      { login: OPEN, otherGroups: ["sudo"] },
+      [
+        "usermod -L -e 1 -- app",
+        "usermod -s /bin/false -- app",
+        "gpasswd -d app -- sudo",
+        "usermod -u 9 -a -G ops -- app after group ops",
+      ],
+    ],
+    [{}, { otherGroups: ["sudo"], obstacle: "no" }, [
+      "gpasswd -d app -- sudo",
+      "refuse removed app from group sudo, but no",
+    ]],
+    [{ locked: true }, { login: OPEN, user: { ...APP, id: 0 } }, /never locks root/],
+    [{ locked: true }, { login: OPEN, ownIds: [1500] }, /never locks the daemon's own user/],
+    [{ locked: false }, { login: LOCKED }, ["chpasswd -e", "usermod -e  -- app"]],
+    [{ password_hash: "$6$a" }, { login: LOCKED }, /has expired, so it cannot log in/],
+    [{ absent: true, end_processes: true }, { processes: ["sleep 5"] }, [
+      "usermod -e 1 -- app",
+      "end-processes app 1500",
+      "userdel -- app",
+    ]],
+    [{ absent: true, end_processes: true }, { processes: ["sleep 5"], namesake: "twin" }, [
+      "usermod -e 1 -- app",
+      "userdel -- app",
+    ]],
+    [{}, { keys: NO_KEYS, home: "/nonexistent" }, /cannot contain keys/],
+    [
+      {},
+      { keys: { ...NO_KEYS, badHome: "it is bert's" } },
+      /it is bert's; a repair does not change/,
+    ],
+    [{ absent: true }, { user: { ...APP, id: 0 } }, /never removes a user with the id of root/],
+    [{}, { keys: NO_KEYS }, []],
+    [{ ssh_keys: [] }, { keys: NO_KEYS, home: "/nonexistent" }, []],
+    [{ ssh_keys: [] }, { keys: LAST_KEY }, [...HOME, "write /home/app/.ssh/authorized_keys"]],
+    [{ ssh_keys: [] }, { keys: LAST_KEY, user: { ...APP, id: 0 } }, /last key of .* id of root/],
+    [{ ssh_keys: [] }, { keys: LAST_KEY, ownIds: [1500] }, /last key of the daemon's own user/],
+    [{}, { keys: { ...NO_KEYS, missing: [{ line: "key", comment: "" }] } }, [
+      ...HOME,
+      "write /home/app/.ssh/authorized_keys key",
+    ]],
+    [{}, { keys: { ...NO_KEYS, unusable: [".ssh", ".ssh/authorized_keys"] } }, [
+      ...HOME,
+      "attributes /home/app/.ssh mode=700 owner=app groupOf=app",
+      "write /home/app/.ssh/authorized_keys mode=600 owner=app groupOf=app",
+    ]],
+    [{}, { keys: { ...NO_KEYS, unwanted: [{ file: "authorized_keys2", comment: "" }] } }, [
+      ...HOME,
+      "write /home/app/.ssh/authorized_keys2",
+      "write /home/app/.ssh/authorized_keys",
+    ]],
+  ],
+);
 
 Deno.test("new keys belong to their user, and no link in the home leads to them", () => {
   const seen = {

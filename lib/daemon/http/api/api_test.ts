@@ -111,11 +111,10 @@ Deno.test("a status of 5,000 members with 20 checks is made in turns, and compre
   assertLess(gzipped.length, 200_000);
   const plain = new Response(gzipped).body!.pipeThrough(new DecompressionStream("gzip"));
   const status = await new Response(plain).json();
-  assertEquals([status.nodes.length, status.summary.passed, status.summary.failed], [
-    5_000,
-    99_950,
-    50,
-  ]);
+  assertEquals(
+    [status.nodes.length, status.summary.passed, status.summary.failed],
+    [5_000, 99_950, 50],
+  );
   const some = { ...state.fleet, members: state.fleet.members.slice(-101) };
   assertEquals(status.nodes.slice(-101), JSON.parse(JSON.stringify(statusRecord(some).nodes)));
   assert(status.nodes.every(({ results }) => results.length === 20));

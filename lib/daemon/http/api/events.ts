@@ -53,23 +53,26 @@ export class EventStreams {
     }
     const reader: Reader = { visitor, topics: new Set(TOPICS), isHeartbeatDue: true, wake() {} };
     let isNew = true;
-    return new ReadableStream({
-      pull: async (controller) => {
-        // Register only at the first read, because the response to HEAD is never read or cancelled.
-        if (isNew) this.#add(reader);
-        if (!reader.end && !reader.isHeartbeatDue && reader.topics.size === 0) {
-          await new Promise<void>((resolve) => {
-            reader.wake = resolve;
-          });
-        }
-        controller.enqueue(
-          new TextEncoder().encode((isNew ? RETRY_LINE : "") + this.#take(reader)),
-        );
-        isNew = false;
-        if (reader.end) controller.close();
+    return new ReadableStream(
+      {
+        pull: async (controller) => {
+          // Register only at the first read, because the response to HEAD is never read or cancelled.
+          if (isNew) this.#add(reader);
+          if (!reader.end && !reader.isHeartbeatDue && reader.topics.size === 0) {
+            await new Promise<void>((resolve) => {
+              reader.wake = resolve;
+            });
+          }
+          controller.enqueue(
+            new TextEncoder().encode((isNew ? RETRY_LINE : "") + this.#take(reader)),
+          );
+          isNew = false;
+          if (reader.end) controller.close();
+        },
+        cancel: () => this.#remove(reader),
       },
-      cancel: () => this.#remove(reader),
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   /** Ends all streams, and refuses new ones. */

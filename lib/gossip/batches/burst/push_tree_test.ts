@@ -34,16 +34,19 @@ function pushFrom(
   const others = peers.filter(({ name }) => name !== self);
   const view = { self: peerOf(self), peers: () => others, peer: () => undefined };
   let sent: readonly number[] = [];
-  const coverage = push({ settings, peers: view }, {
-    batchId: testId(number),
-    from,
-    heads,
-    covered,
-    prepare: (heads) => {
-      sent = heads;
-      return (outgoing) => requests.push(outgoing);
+  const coverage = push(
+    { settings, peers: view },
+    {
+      batchId: testId(number),
+      from,
+      heads,
+      covered,
+      prepare: (heads) => {
+        sent = heads;
+        return (outgoing) => requests.push(outgoing);
+      },
     },
-  });
+  );
   return { requests, coverage, heads: sent };
 }
 
@@ -75,11 +78,14 @@ function membersOf(count: number): Peer[] {
 
 Deno.test("every member gets a message once, in as many hops as the fan-out allows", () => {
   for (
-    const [count, gossipGroup, hops] of [[1, 5, 0], [2, 1, 1], [6, 5, 1], [20, 4, 3], [50, 2, 6], [
-      300,
-      5,
-      4,
-    ]] as const
+    const [count, gossipGroup, hops] of [
+      [1, 5, 0],
+      [2, 1, 1],
+      [6, 5, 1],
+      [20, 4, 3],
+      [50, 2, 6],
+      [300, 5, 4],
+    ] as const
   ) {
     for (let number = 0; number < 5; number++) {
       const { copies, most } = spread({ peers: membersOf(count), gossipGroup, number });

@@ -61,10 +61,10 @@ Deno.test("names and reasons are whole, but for a terminal, and with -v all rows
   const shown = (options: { terminal?: boolean; verbose?: boolean }) =>
     outcomeRows(many, { showPassing: false, ...options })[0]?.[0]?.text ?? "";
   const all = `30 nodes: ${names.join(", ")}`;
-  assertEquals([shown({}), shown({ terminal: true, verbose: true })], [
-    all,
-    all.replace("nodes", "members"),
-  ]);
+  assertEquals(
+    [shown({}), shown({ terminal: true, verbose: true })],
+    [all, all.replace("nodes", "members")],
+  );
   assertEquals(shown({ terminal: true }).length, 60);
   assertEquals(shown({ terminal: true }).at(-1), "…");
 

@@ -29,13 +29,17 @@ export interface StatusContent {
 
 /** The content of a status at a Unix time. */
 export function buildStatusContent(status: FleetStatus, nowMs: number): StatusContent {
-  const plain = fleetReport({ ...status, members: status.members.map(withFailedRepairs) }, {
-    // A member sends no summary while its results are unchanged, so this age is not the time since it failed.
-    lastKnown: (counts, timeMs) => `last known: ${counts} (summary ${ageText(nowMs - timeMs)} old)`,
-    future: (timeMs) => plannedText(timeMs, nowMs),
-    silence: (silence) => silenceNoteOnScreen(silence, nowMs),
-    omitsFailed: true,
-  });
+  const plain = fleetReport(
+    { ...status, members: status.members.map(withFailedRepairs) },
+    {
+      // A member sends no summary while its results are unchanged, so this age is not the time since it failed.
+      lastKnown: (counts, timeMs) =>
+        `last known: ${counts} (summary ${ageText(nowMs - timeMs)} old)`,
+      future: (timeMs) => plannedText(timeMs, nowMs),
+      silence: (silence) => silenceNoteOnScreen(silence, nowMs),
+      omitsFailed: true,
+    },
+  );
   const notes = [
     ...plain.fleet!.notes,
     ...suggestDrainEnd(status.members),

@@ -211,9 +211,11 @@ Deno.test("the members that an older sender has only counted are no news, and ge
   }));
   one.log = { ...one.log, alerts: new Map([[key, { ...records, incidents }]]) };
   const status = { members: Object.keys(many(400)).map((name) => ({ name })), schedules: [] };
-  const steps = [{ ...many(299), n299: "unknown" }, { n299: "unknown", n399: "held" }, {
-    n399: "held",
-  }];
+  const steps = [
+    { ...many(299), n299: "unknown" },
+    { n299: "unknown", n399: "held" },
+    { n399: "held" },
+  ];
   const sent = steps.map((states) => brief(one.round({ ...observe(states), status })));
   assertEquals(sent, ["", "", "resolved 1"]);
 });

@@ -19,10 +19,11 @@ Deno.test("the login follows the mechanism that the server offers", async () => 
   const cases = [
     ["AUTH LOGIN PLAIN", [], [`AUTH PLAIN ${btoa("\0tim\0tanstaaftanstaaf")}`]],
     ["AUTH=login", ["334 a", "334 b"], ["AUTH LOGIN", btoa("tim"), btoa("tanstaaftanstaaf")]],
-    ["AUTH CRAM-MD5", [`334 ${challenge}`], [
+    [
       "AUTH CRAM-MD5",
-      btoa("tim b913a602c7eda7a495b4e6e7334d3890"),
-    ]],
+      [`334 ${challenge}`],
+      ["AUTH CRAM-MD5", btoa("tim b913a602c7eda7a495b4e6e7334d3890")],
+    ],
   ];
   for (const [offer, replies, expected] of cases) {
     const { smtp, sent } = dialogue("250-mail.test", `250 ${offer}`, ...replies, "235 ok");

@@ -30,12 +30,15 @@ function makeFleet() {
         const store = new ValueStore(clock);
         stores.set(node, store);
         const serve = ({ name }, handler) => handlers.set(`${node} ${name}`, handler);
-        serveValues({ serve }, {
-          store,
-          archive: new ValueArchive({ store, clock }),
-          listChecks: () => ["c", "other"].map((check) => ({ schedule: "s", check })),
-          findMeanings: () => ({ thresholds }) => ({ thresholds }),
-        });
+        serveValues(
+          { serve },
+          {
+            store,
+            archive: new ValueArchive({ store, clock }),
+            listChecks: () => ["c", "other"].map((check) => ({ schedule: "s", check })),
+            findMeanings: () => ({ thresholds }) => ({ thresholds }),
+          },
+        );
       }
       stores.get(node).record("s", { check, outcome: { status }, performance }, 2_500);
     },

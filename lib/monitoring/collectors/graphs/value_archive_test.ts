@@ -101,10 +101,10 @@ test("30 days keep each peak at its time and each outage, and older days are del
   const find = (spanMs: number, isFound) =>
     member.read(spanMs).x.filter(isFound).map(({ atMs, value }) => [atMs - startMs, value]);
   const isPeak = ({ value }) => value < 10 || value > 16;
-  assertEquals([find(RETENTION_MS, isPeak), find(7 * DAY_MS, isPeak)], [
-    [...peaks].slice(1),
-    [...peaks].slice(2),
-  ]);
+  assertEquals(
+    [find(RETENTION_MS, isPeak), find(7 * DAY_MS, isPeak)],
+    [[...peaks].slice(1), [...peaks].slice(2)],
+  );
   const { x: samples } = member.read(RETENTION_MS);
   const gaps = samples.flatMap(({ followsGap, atMs }, at) =>
     at > 0 && followsGap ? [samples[at - 1].atMs - startMs, atMs - startMs] : []
@@ -287,7 +287,10 @@ test("nothing is written while the journal's reserve cannot be refilled", async 
   Deno.mkdirSync(reserve);
   const { size } = Deno.statSync(`${member.path}-wal`);
   await measure(member, [3]);
-  assertEquals([Deno.statSync(`${member.path}-wal`).size, member.logged], [size, [
-    "graphs_not_stored",
-  ]]);
+  assertEquals(
+    [Deno.statSync(`${member.path}-wal`).size, member.logged],
+    [size, [
+      "graphs_not_stored",
+    ]],
+  );
 });

@@ -78,16 +78,19 @@ export class Downloader {
     let total = "";
     const name = url.pathname.split("/").at(-1) || url.host;
     const stop = showProgress(() => `downloading ${name}: ${bytesText(file.sizeBytes)}${total}`);
-    await get({ url, headers }, {
-      maxBytes: ARTIFACT_DEFAULT_MAX_BYTES,
-      onSize: (bytes) => {
-        total = ` of ${bytesText(bytes)}`;
+    await get(
+      { url, headers },
+      {
+        maxBytes: ARTIFACT_DEFAULT_MAX_BYTES,
+        onSize: (bytes) => {
+          total = ` of ${bytesText(bytes)}`;
+        },
+        write(bytes) {
+          hash.update(bytes);
+          file.append(bytes);
+        },
       },
-      write(bytes) {
-        hash.update(bytes);
-        file.append(bytes);
-      },
-    }).finally(stop);
+    ).finally(stop);
     const found = hash.digest("hex");
     if (found === sha256) return;
     const head = new TextDecoder().decode(file.readAt(0, new Uint8Array(64)));

@@ -79,17 +79,20 @@ export async function getUrl(
   const authorization = authorizationOf(url);
   const headers = { ...authorization && { authorization }, ...given };
   try {
-    await answerTo({ method: "GET", url: withoutUser(url), headers, body: undefined }, {
-      follow: true,
-      needsBody: false,
-      takeBody,
-      isCredential: (name) => !PUBLIC_HEADER.test(name),
-      clock: network.services.clock,
-      send(request) {
-        advance();
-        return send(request, network, stalled.signal);
+    await answerTo(
+      { method: "GET", url: withoutUser(url), headers, body: undefined },
+      {
+        follow: true,
+        needsBody: false,
+        takeBody,
+        isCredential: (name) => !PUBLIC_HEADER.test(name),
+        clock: network.services.clock,
+        send(request) {
+          advance();
+          return send(request, network, stalled.signal);
+        },
       },
-    });
+    );
   } catch (cause) {
     if (stalled.signal.aborted) {
       throw new HostError(`the server sent nothing for ${STALL_MS / 1_000} s`, { cause });

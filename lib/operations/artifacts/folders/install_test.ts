@@ -360,9 +360,13 @@ Deno.test("caches change neither the list nor the differences of random trees wi
     fill(disk, "/source", random);
     await prepare(disk).install();
     for (let step = 0; step < 8; step++) {
-      const more = random.pick([{}, {}, { owner: { userId: 7 } }, { exclude: ["b"] }, {
-        deletes: false,
-      }]);
+      const more = random.pick([
+        {},
+        {},
+        { owner: { userId: 7 } },
+        { exclude: ["b"] },
+        { deletes: false },
+      ]);
       const modes = random.pick([{}, {}, {}, { fileMode: "600" }]);
       const { compare, listing } = prepare(disk, more, { ...known, ...modes });
       assertEquals(listing.chunks, prepare(disk, more, modes).listing.chunks, `${seed}`);
@@ -382,12 +386,10 @@ Deno.test("a directory is skipped once it was equal and settled, and old seals a
     const { compare } = prepare(disk, more);
     return watchReads(disk, () => compare({ cache, survey: disk.survey, nowMs }));
   };
-  assertEquals([probe(100), probe(1e9, { exclude: ["a"] }), probe(), probe()], [
-    "abc",
-    "bc",
-    "ab",
-    "",
-  ]);
+  assertEquals(
+    [probe(100), probe(1e9, { exclude: ["a"] }), probe(), probe()],
+    ["abc", "bc", "ab", ""],
+  );
   put("1/a");
   assertEquals([probe(), probe()], ["ab", ""]);
   assertEquals(cache.read("seals /site").split("\n").length, 3);

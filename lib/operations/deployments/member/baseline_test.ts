@@ -15,9 +15,10 @@ const BASELINE = makeBaseline(
 
 Deno.test("a stored baseline tells lasting failures from drift and from warnings", () => {
   const [{ failing, lasting, warned }] = tryDecode(BASELINES, encodeMessage(BASELINES, [BASELINE]));
-  assertEquals([failing, lasting, warned], [["down", "drifted", "stuck"], ["down", "stuck"], [
-    "full",
-  ]]);
+  assertEquals(
+    [failing, lasting, warned],
+    [["down", "drifted", "stuck"], ["down", "stuck"], ["full"]],
+  );
 });
 
 Deno.test("a pass ends an old failure, and makes a check flaky unless it had only drifted", () => {

@@ -109,10 +109,10 @@ Deno.test("neither what a node stores nor an earlier proof passes the handshake"
   const { storedKey, serverKey } = verifierOf(token);
   const connect = () => {
     const nonces = { clientNonce: OWN, daemonNonce: random.bytes(32) };
-    const authentication = beginAuthentication({ node: "a", name: "ci", ...nonces }, {
-      token: OWN,
-      tokens,
-    });
+    const authentication = beginAuthentication(
+      { node: "a", name: "ci", ...nonces },
+      { token: OWN, tokens },
+    );
     assert(typeof authentication !== "string");
     return {
       authentication,

@@ -40,10 +40,10 @@ async function versions(cluster: TestCluster): Promise<unknown[]> {
 }
 
 for (
-  const { size, flags } of [{ size: 5, flags: [] }, {
-    size: 3,
-    flags: ["-batch-size=1", "-max-failures=100"],
-  }]
+  const { size, flags } of [
+    { size: 5, flags: [] },
+    { size: 3, flags: ["-batch-size=1", "-max-failures=100"] },
+  ]
 ) {
   const how = flags.length === 0 ? "at once" : "one after another";
   Deno.test(`one batch upgrades a cluster of ${size} ${how}: every node comes back, and the result says so`, async () => {

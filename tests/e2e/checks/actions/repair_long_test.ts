@@ -82,12 +82,15 @@ Deno.test("the log and the audit log say that an action helped, and that one did
     const never = `${cluster.path("never-there")} does not exist`;
     const outcomes = answer.report.nodes[0]?.results
       ?.map(({ check, status, reason, action }) => [check, status, reason, action?.code]);
-    assertEquals([answer.code, outcomes], [1, [
-      ["helped", "repaired", `${cluster.path("made")} does not exist`, 0],
-      ["did_not", "fail", `still failing 300ms after the action: ${never}`, 0],
-      ["exits", "fail", never, 3],
-      ["once", "fail", never, 0],
-    ]]);
+    assertEquals(
+      [answer.code, outcomes],
+      [1, [
+        ["helped", "repaired", `${cluster.path("made")} does not exist`, 0],
+        ["did_not", "fail", `still failing 300ms after the action: ${never}`, 0],
+        ["exits", "fail", never, 3],
+        ["once", "fail", never, 0],
+      ]],
+    );
     const done = await cluster.origin.events.wait(({ event }) => event === "batch_done", {
       what: "the end of the batch",
     });

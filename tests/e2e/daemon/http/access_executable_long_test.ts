@@ -124,10 +124,10 @@ Deno.test("links, sessions and other sites", async (t) => {
           headers,
           ...(method === "POST" && { body }),
         });
-        assertEquals([answer.status, answer.headers.get("access-control-allow-origin")], [
-          403,
-          null,
-        ]);
+        assertEquals(
+          [answer.status, answer.headers.get("access-control-allow-origin")],
+          [403, null],
+        );
       }
     }
     assertEquals(await owner.ok("GET", "/silences"), { silences: [] });

@@ -16,12 +16,15 @@ async function sh(command: string): Promise<string> {
 Deno.test("facts: what the tools of this machine say", async () => {
   const [answer] = await ask([{ do: "facts" }]);
   const { os, arch, kernel, cores, memory } = answer?.result ?? {};
-  assertEquals([os, arch, kernel, cores], [
-    await sh(". /etc/os-release; echo $ID"),
-    await sh("uname -m"),
-    await sh("uname -r"),
-    await sh("getconf _NPROCESSORS_ONLN"),
-  ]);
+  assertEquals(
+    [os, arch, kernel, cores],
+    [
+      await sh(". /etc/os-release; echo $ID"),
+      await sh("uname -m"),
+      await sh("uname -r"),
+      await sh("getconf _NPROCESSORS_ONLN"),
+    ],
+  );
   const totalBytes = 1024 * Number(await sh("awk '/^MemTotal/ { print $2 }' /proc/meminfo"));
   const gibibytes = parseFloat(String(memory)) * { M: 2 ** -10, G: 1, T: 2 ** 10 }[
     String(memory).slice(-1)

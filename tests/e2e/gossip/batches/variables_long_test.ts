@@ -37,17 +37,17 @@ Deno.test("nodes fill in their own values, and their policy judges the result", 
     [`-vars=${cluster.path("vars.toml")}`, "-var=user=ann"],
   );
   const outputs = (node: string) => answer.result(node, "greeting")?.action?.output;
-  assertEquals([outputs("a"), outputs("b")], [
-    `web on a b at ${place} by ann\n`,
-    `shop on b;id at ${place} by ann\n`,
-  ]);
+  assertEquals(
+    [outputs("a"), outputs("b")],
+    [`web on a b at ${place} by ann\n`, `shop on b;id at ${place} by ann\n`],
+  );
   const reasons = (check: string) => ["a", "b"].map((node) => answer.result(node, check)?.reason);
   assertEquals(reasons("folder"), [undefined, `${cluster.directory}/shop does not exist`]);
   const [one, notAllowed = ""] = reasons("one");
-  assertEquals([one, reasons("two")[0]], [
-    "/{{env.STAGE}}/one does not exist",
-    "/{{env.STAGE}}/two does not exist",
-  ]);
+  assertEquals(
+    [one, reasons("two")[0]],
+    ["/{{env.STAGE}}/one does not exist", "/{{env.STAGE}}/two does not exist"],
+  );
   assertEquals(answer.result("b", "one")?.status, "error");
   assertStringIncludes(notAllowed, "field path has {{env.STAGE}}, but its daemon has no variable");
 });

@@ -112,9 +112,10 @@ async function namesUnreached(cluster: TestCluster): Promise<void> {
   ]);
   const record = JSON.parse(asJson.stdout) as { batch: string; unreached: NodeRecord[] };
   const [missing, ...others] = record.unreached;
-  assertEquals([missing?.node, missing?.state, missing?.member_state, others], [
-    ...[N2, "unreached", "failed", []],
-  ]);
+  assertEquals(
+    [missing?.node, missing?.state, missing?.member_state, others],
+    [...[N2, "unreached", "failed", []]],
+  );
   const later = await cluster.results(sent.stdout.trim(), ({ states }) => {
     assertEquals(states, { done: [N0, N1], unreached: [N2] });
   });

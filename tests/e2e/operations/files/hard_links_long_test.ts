@@ -21,9 +21,8 @@ Deno.test("the copy of a folder names each file whose other hard links keep the 
     assertMatch(stdout, /change linked \(content\) \(1 other hard link keeps the old file\)$/m);
     assertMatch(stdout, /change single \(content\)$/m);
     const { code } = await cluster.origin.gcheck(["copy", `${source}/`, `${site}/`]);
-    assertEquals([code, ...[`${site}/linked`, link].map((it) => Deno.readTextFileSync(it))], [
-      0,
-      "new",
-      "older",
-    ]);
+    assertEquals(
+      [code, ...[`${site}/linked`, link].map((it) => Deno.readTextFileSync(it))],
+      [0, "new", "older"],
+    );
   }));

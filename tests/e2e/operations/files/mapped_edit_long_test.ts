@@ -32,8 +32,10 @@ Deno.test(
       const run = async (...args) => (await cluster.origin.gcheck(args)).code;
       const edited = `${path}/698`;
       const flip = () => mustRun({ program: "python3", args: ["-c", EDIT, edited] });
-      const copy =
-        async () => [await run("copy", `${source}/`, path), Deno.readTextFileSync(edited)];
+      const copy = async () => [
+        await run("copy", `${source}/`, path),
+        Deno.readTextFileSync(edited),
+      ];
 
       assertEquals(await run("schedule", "add", "site", "-file", file, "-every", "1h", "-wait"), 0);
       await flip();

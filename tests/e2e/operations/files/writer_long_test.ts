@@ -193,10 +193,10 @@ Deno.test(
         };
         const answer = await cluster.check(cluster.writeChecks("refused.json", { conf }));
         const { action, validate_output } = answer.result(cluster.origin.name, "conf")!;
-        assertEquals([action.output, validate_output], [
-          "not written: validate exited with 1\n",
-          "bad word",
-        ]);
+        assertEquals(
+          [action.output, validate_output],
+          ["not written: validate exited with 1\n", "bad word"],
+        );
       });
 
       await t.step(

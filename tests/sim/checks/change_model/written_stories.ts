@@ -80,12 +80,15 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
   },
   "a daemon that was killed after the rollback of a retry lets no other member retry": {
     size: 3,
-    rounds: [{ part: "unit", effect: "dies" }, {
-      part: "unit",
-      effect: "dies",
-      isRetry: true,
-      disturbances: [{ kind: "kill", at: "rollback", afterMs: 2_500, forMs: 3_000 }],
-    }],
+    rounds: [
+      { part: "unit", effect: "dies" },
+      {
+        part: "unit",
+        effect: "dies",
+        isRetry: true,
+        disturbances: [{ kind: "kill", at: "rollback", afterMs: 2_500, forMs: 3_000 }],
+      },
+    ],
   },
   "a oneshot runs after a good change, and again after the rollback of a bad one": {
     isOneshot: true,
@@ -111,19 +114,25 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
   },
   "a password from before two rollbacks stays hidden after a late mount": {
     logsIn: true,
-    rounds: [{ part: "key", effect: "refused" }, {
-      part: "key",
-      effect: "refused",
-      disturbances: [{ kind: "late mount", at: "rollback", afterMs: 1_500, forMs: 10_000 }],
-    }],
+    rounds: [
+      { part: "key", effect: "refused" },
+      {
+        part: "key",
+        effect: "refused",
+        disturbances: [{ kind: "late mount", at: "rollback", afterMs: 1_500, forMs: 10_000 }],
+      },
+    ],
   },
   "a password that a rollback restores after a crash stays hidden": {
     logsIn: true,
-    rounds: [{ part: "key", effect: "refused" }, {
-      part: "key",
-      effect: "sick",
-      disturbances: [{ kind: "power cut", at: "restart", afterMs: 1_000, forMs: 3_000 }],
-    }],
+    rounds: [
+      { part: "key", effect: "refused" },
+      {
+        part: "key",
+        effect: "sick",
+        disturbances: [{ kind: "power cut", at: "restart", afterMs: 1_000, forMs: 3_000 }],
+      },
+    ],
   },
   "a change that an edit has replaced before the restart does not count as tried": {
     size: 2,
@@ -207,11 +216,14 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
     role: "view",
     hangsInReload: true,
     stopsFirst: true,
-    rounds: [{
-      part: "private",
-      effect: "late",
-      disturbances: [{ kind: "maintenance", at: "validate", isElsewhere: true, forMs: 80_000 }],
-    }, { part: "private", effect: "fine" }],
+    rounds: [
+      {
+        part: "private",
+        effect: "late",
+        disturbances: [{ kind: "maintenance", at: "validate", isElsewhere: true, forMs: 80_000 }],
+      },
+      { part: "private", effect: "fine" },
+    ],
   },
   "a restart by hand does not cut the verification short": {
     rounds: [{
@@ -231,15 +243,24 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
     seed: 122108,
     size: 3,
     role: "operator",
-    rounds: [{ part: "unit", effect: "crashes" }, {
-      part: "unit",
-      effect: "crashes",
-      isRetry: true,
-      disturbances: [
-        { kind: "missing disk", at: "restart", afterMs: 39, isElsewhere: true, forMs: 80_000 },
-        { kind: "edit and restart", at: "restart", afterMs: 241, isElsewhere: true, forMs: 80_000 },
-      ],
-    }],
+    rounds: [
+      { part: "unit", effect: "crashes" },
+      {
+        part: "unit",
+        effect: "crashes",
+        isRetry: true,
+        disturbances: [
+          { kind: "missing disk", at: "restart", afterMs: 39, isElsewhere: true, forMs: 80_000 },
+          {
+            kind: "edit and restart",
+            at: "restart",
+            afterMs: 241,
+            isElsewhere: true,
+            forMs: 80_000,
+          },
+        ],
+      },
+    ],
   },
   "a service that cannot start quotes no confidential line in an alert": {
     editsLines: true,
@@ -259,21 +280,27 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
     isPartOf: true,
     hangsInReload: true,
     stopsFirst: true,
-    rounds: [{ part: "private", effect: "refused" }, {
-      part: "private",
-      effect: "fine",
-      disturbances: [{ kind: "rename", at: "sent", afterMs: 324, forMs: 3_000 }],
-    }],
+    rounds: [
+      { part: "private", effect: "refused" },
+      {
+        part: "private",
+        effect: "fine",
+        disturbances: [{ kind: "rename", at: "sent", afterMs: 324, forMs: 3_000 }],
+      },
+    ],
   },
   "a correction that waits for the end of another member's maintenance pages nobody": {
     seed: 658491,
     size: 2,
     drains: true,
     hasOutsider: true,
-    rounds: [{ part: "conf", effect: "dies" }, {
-      part: "conf",
-      effect: "fine",
-      disturbances: [{ kind: "maintenance", at: "validate", afterMs: 4_664, forMs: 80_000 }],
-    }],
+    rounds: [
+      { part: "conf", effect: "dies" },
+      {
+        part: "conf",
+        effect: "fine",
+        disturbances: [{ kind: "maintenance", at: "validate", afterMs: 4_664, forMs: 80_000 }],
+      },
+    ],
   },
 };

@@ -73,10 +73,13 @@ Deno.test("failed members count by pattern and by tag, last in the stages, and a
   world.add({ foreign: true });
   const origin = world.node(0);
   for (
-    const [index, state] of [[1, "dead"], [2, "suspect"], [4, "dead"], [5, "left"], [
-      6,
-      "dead",
-    ]] as const
+    const [index, state] of [
+      [1, "dead"],
+      [2, "suspect"],
+      [4, "dead"],
+      [5, "left"],
+      [6, "dead"],
+    ] as const
   ) {
     world.node(index).kill();
     world.setState(world.node(index), state);

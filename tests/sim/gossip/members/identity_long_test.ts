@@ -179,9 +179,11 @@ Deno.test("two whole clusters that are given one key stay apart, and say so", as
   await world.pass(5_000);
   await production.start({ peers: [staging[0].peer] });
   await world.pass(30_000);
-  assertEquals(world.daemons.map((each) => stateOf(each).schedules), [["prod"], ["stag"], [
-    "stag",
-  ]]);
+  assertEquals(world.daemons.map((each) => stateOf(each).schedules), [
+    ["prod"],
+    ["stag"],
+    ["stag"],
+  ]);
   assert(world.daemons.every(({ logged }) => logged.some((l) => l.event === "cluster_foreign")));
 });
 

@@ -27,10 +27,10 @@ for (const [stop, kind] of [["kill", "member_failed"], ["shutDown", "member_left
     await skip(world, 10 * 24 * HOUR);
     for (const daemon of [n0, n1]) await daemon.start();
     await skip(world, 25 * HOUR);
-    assertEquals([(await n0.gcheck("status")).status, listStates().includes("resolved")], [
-      3,
-      false,
-    ]);
+    assertEquals(
+      [(await n0.gcheck("status")).status, listStates().includes("resolved")],
+      [3, false],
+    );
     await n0.gcheck("forget n2");
     await world.pass(2 * MINUTE);
     assertEquals([(await n0.gcheck("status")).status, listStates().at(-1)], [0, "resolved"]);

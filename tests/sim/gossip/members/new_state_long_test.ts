@@ -82,10 +82,12 @@ Deno.test("a new node skips earlier commands, copies and tags, and runs checks t
   using world = await DaemonWorld.of(2);
   const [n0] = world.daemons;
   const file = { file: { probe: { type: "command", command: "true" } } };
-  const lines = [["run -no-wait true"], ["copy /site /srv/site"], ["tags set a=b -nodes n*"], [
-    "check -no-wait c.json",
-    file,
-  ]];
+  const lines = [
+    ["run -no-wait true"],
+    ["copy /site /srv/site"],
+    ["tags set a=b -nodes n*"],
+    ["check -no-wait c.json", file],
+  ];
   const ids = [];
   for (const [line, input] of [...lines, ["check c.json", { file: check("disk") }]]) {
     const { stdout, stderr } = await n0.gcheck(`-output json ${line}`, input);

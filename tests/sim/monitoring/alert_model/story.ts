@@ -277,11 +277,12 @@ function addJob(random: SeededRandom, { all, schedules, steps }): void {
   for (let index = steps.length; index > 0; index--) {
     if (!random.chance(0.15)) continue;
     const [node, helps] = [random.pick(all), random.chance(0.6)];
-    steps.splice(index, 0, { type: "repairs help", node, helps, afterMs: 1 }, {
-      type: "run job",
-      nodes: random.chance(0.3) ? all : [node],
-      afterMs: 1,
-    });
+    steps.splice(
+      index,
+      0,
+      { type: "repairs help", node, helps, afterMs: 1 },
+      { type: "run job", nodes: random.chance(0.3) ? all : [node], afterMs: 1 },
+    );
   }
 }
 
@@ -310,9 +311,12 @@ class Author {
     return {
       checks: random.chance(0.15) ? all.slice(1) : all,
       everyMs: this.#everyMs * random.pick([1, 1, 1.5]),
-      ...random.pick([{ alertAfter: 1 }, { alertAfter: 2, isDefault: true }, { alertAfter: 2 }, {
-        alertAfter: 3,
-      }]),
+      ...random.pick([
+        { alertAfter: 1 },
+        { alertAfter: 2, isDefault: true },
+        { alertAfter: 2 },
+        { alertAfter: 3 },
+      ]),
       alertWhen: random.chance(0.15) ? some() : undefined,
       failWhen: random.chance(0.15) ? some() : undefined,
     };

@@ -50,8 +50,10 @@ async function watching(...full) {
         .map(({ state, reasons }) => state === "resolved" ? state : `${state} ${reasons[0].nodes}`);
     },
     /** The exit code of `status`, and whether the health endpoint of `n0` passes. */
-    readHealth:
-      async () => [(await n0.gcheck("status")).status, (await n0.http("/healthz/base")).ok],
+    readHealth: async () => [
+      (await n0.gcheck("status")).status,
+      (await n0.http("/healthz/base")).ok,
+    ],
     list: async () => (await n0.gcheck("silence list")).stdout,
   });
 }

@@ -87,8 +87,8 @@ Deno.test("a member without room for details still counts its failures apart", (
     findingsOf({ version, ...run }, info).findings
       .map((it) => [it.isCriticalLasting, it.isCriticalFlapping]);
   const expected = [[true, false], [false, false], [false, false], [true, true]];
-  assertEquals([read({ checks }), read({ checks: [], omitted: 4, ...codes })], [
-    expected,
-    expected,
-  ]);
+  assertEquals(
+    [read({ checks }), read({ checks: [], omitted: 4, ...codes })],
+    [expected, expected],
+  );
 });

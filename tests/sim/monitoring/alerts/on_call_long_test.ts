@@ -45,10 +45,10 @@ Deno.test("a receiver gets what it matches, and the status names what nobody get
 
   db.fix("disk");
   const [resolved, ...others] = await told();
-  assertEquals([lines([resolved, ...others]), resolved.ended], [
-    ["/db resolved disk 1"],
-    undefined,
-  ]);
+  assertEquals(
+    [lines([resolved, ...others]), resolved.ended],
+    [["/db resolved disk 1"], undefined],
+  );
   assertEquals(resolved.started_at, firing[0].started_at);
 
   n1.kill();

@@ -13,11 +13,11 @@ function takeNews(world): string[] {
     .filter(({ kind }) => kind === "check").map(({ state, severity }) => `${state} ${severity}`);
 }
 
-const WAKINGS = [[40_000, 0, "resolved warning"], [40_000, 200, "update critical"], [
-  3 * MINUTE,
-  0,
-  "resolved warning",
-]];
+const WAKINGS = [
+  [40_000, 0, "resolved warning"],
+  [40_000, 200, "update critical"],
+  [3 * MINUTE, 0, "resolved warning"],
+];
 
 for (const [freezeMs, later, expected] of WAKINGS) {
   Deno.test(`a member that wakes after ${freezeMs} ms causes only "${expected}"`, async () => {
@@ -57,10 +57,10 @@ for (const [freezeMs, later, expected] of WAKINGS) {
 }
 
 for (
-  const [when, outage] of [["still fails", "cannot be reached"], [
-    "has passed again",
-    "answers 503",
-  ]]
+  const [when, outage] of [
+    ["still fails", "cannot be reached"],
+    ["has passed again", "answers 503"],
+  ]
 ) {
   Deno.test(`a dropped check that ${when} does not fire after the receiver ${outage}`, async () => {
     const matching = (check: string) => ({

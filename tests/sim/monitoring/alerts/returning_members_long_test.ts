@@ -52,11 +52,12 @@ Deno.test("a reminder waits at most two minutes for the first run", async () => 
   assertEquals(await listSent(world, 0.4 * MINUTE), ["reminder"]);
 });
 
-const ABSENCES = [["20s", 1, ["flapping"]], ["20s", 8, []], ["2m", 5, ["flapping"]], [
-  "2m",
-  12,
-  [],
-]];
+const ABSENCES = [
+  ["20s", 1, ["flapping"]],
+  ["20s", 8, []],
+  ["2m", 5, ["flapping"]],
+  ["2m", 12, []],
+];
 
 for (const [every, minutes, expected] of ABSENCES) {
   Deno.test(`with -every ${every}, the sixth change after ${minutes}m away sends [${expected}]`, async () => {

@@ -33,10 +33,10 @@ Deno.test("maintenance drains and holds, is named by batches, and ends for each 
   assertEquals(world.having("drain"), ["n0"]);
   await n0.gcheck("maintenance end -comment done");
   const again = await n0.gcheck("maintenance end");
-  assertEquals([again.status, again.stderr], [
-    0,
-    "gcheck: warning: there is no maintenance of n0\n",
-  ]);
+  assertEquals(
+    [again.status, again.stderr],
+    [0, "gcheck: warning: there is no maintenance of n0\n"],
+  );
 
   await n0.gcheck("maintenance start -target role=db -for 30m -comment deploy");
   n1.break("motd", "disk");

@@ -45,7 +45,7 @@ Deno.test("a member that wakes from a pause has time for its slow run", async ()
   await world.passUntil(
     () =>
       world.daemons[1].daemon.fleet.own().runs[0].atMs >
-        world.daemons[1].host.clock.wallMs() - 30_000,
+      world.daemons[1].host.clock.wallMs() - 30_000,
     2 * MINUTE,
   );
   world.daemons[1].host.pause(10 * MINUTE);

@@ -55,14 +55,14 @@ function makeDebs(): string {
 }
 
 function makeRpms(tool: Tool): string {
-  const lines = PACKAGES.map(([name, version, ...relations]) =>
-    `printf '%s\\n' 'Name: ${name}' 'Version: ${version}' 'Release: 1' 'Summary: x' 'License: MIT' \\
+  const lines = PACKAGES.map((
+    [name, version, ...relations],
+  ) => `printf '%s\\n' 'Name: ${name}' 'Version: ${version}' 'Release: 1' 'Summary: x' 'License: MIT' \\
       ${relations.map((each) => `'${each}'`).join(" ")} %description x %install \\
       'mkdir -p %{buildroot}/etc; echo ${version} >%{buildroot}/etc/${name}.conf' \\
       %files '%config(noreplace) /etc/${name}.conf' >/tmp/spec
     rpmbuild -bb --quiet --target noarch --define '_rpmdir /repos' \\
-      --define '__spec_install_post %nil' --define '__check_files %nil' /tmp/spec`
-  );
+      --define '__spec_install_post %nil' --define '__check_files %nil' /tmp/spec`);
   return `${USE_RPM} echo '%_pkgverify_level digest' >/etc/rpm/macros.verify
     mkdir -p /repos /etc/yum.repos.d /etc/zypp/repos.d /etc/dnf/vars; echo 1 >/etc/dnf/vars/releasever
     ${lines.join("\n")}

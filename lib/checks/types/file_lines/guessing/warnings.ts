@@ -47,8 +47,8 @@ export function describeOtherBlock(
   );
   return other &&
     `"replaces" removes ${nameLine(other)}, which seems to be in another block than ${
-        nameLine(first)
-      }; ` +
+      nameLine(first)
+    }; ` +
       `give the item "section", "before" or "each: true", and ${SET_FORMAT}`;
 }
 

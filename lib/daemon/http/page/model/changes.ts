@@ -111,11 +111,13 @@ export function listChanges(
       at >= file.at && Date.parse(at) - Date.parse(file.at) < TOGETHER_MS
     );
     if (repair) repair.files.push(file);
-    else {single.push({
+    else {
+      single.push({
         at: file.at,
         occurrences: listOccurrence(file.node, file.at),
         files: [file],
-      });}
+      });
+    }
   }
   return joinEqual(single.sort((a, b) => Date.parse(a.at) - Date.parse(b.at))).reverse();
 }

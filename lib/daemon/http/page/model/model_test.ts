@@ -620,9 +620,10 @@ Deno.test("a silence is described and listed by what it still covers", () => {
   const list = (node: string, check?: string) =>
     silencesOf([ack, accept, maintenance], schedule, [{ node }], check).map(scopeText);
   const all = ["app/disk on b as a warning", "app/disk on all members (only /backup)", "b"];
-  assertEquals([list("b"), list("b", "disk"), list("b", "site"), list("a")], [all, all, ["b"], [
-    all[1],
-  ]]);
+  assertEquals(
+    [list("b"), list("b", "disk"), list("b", "site"), list("a")],
+    [all, all, ["b"], [all[1]]],
+  );
 });
 
 Deno.test("the duration of a batch is that of its slowest member", () => {
@@ -716,9 +717,12 @@ Deno.test("a stopped roll-out leaves the overview when a later version of it has
   const isOpen = (other: object) => listOpenRollouts([stopped, other]).includes(stopped);
   assertEquals(isOpen(listed("3")), false);
   for (
-    const more of [{ batch: "1" }, { dry_run: true }, { verdict: "fail" }, {
-      target: { where: "a=b" },
-    }]
+    const more of [
+      { batch: "1" },
+      { dry_run: true },
+      { verdict: "fail" },
+      { target: { where: "a=b" } },
+    ]
   ) {
     assertEquals(isOpen(listed("3", more)), true);
   }
@@ -733,14 +737,17 @@ Deno.test("a deploy shows each member by its results of the new version, and the
     ...MEMBER_SAMPLE,
     runs: [{ ...RUN_SAMPLE, version: { counter: 0, hash: "" } }],
   };
-  const { nodes, schedules } = statusOf([
-    HEALTHY,
-    staged(MEMBER_SAMPLE),
-    earlier,
-    { ...earlier, repairing: MEMBER_SAMPLE.repairs },
-    staged(HEALTHY),
-    ...Array(2).fill({ ...HEALTHY, schedules: [], runs: [] }),
-  ], [{ ...SCHEDULE, stage: { nodes: ["n4", "n1", "n2", "n3"], checks: SCHEDULE.checks } }]);
+  const { nodes, schedules } = statusOf(
+    [
+      HEALTHY,
+      staged(MEMBER_SAMPLE),
+      earlier,
+      { ...earlier, repairing: MEMBER_SAMPLE.repairs },
+      staged(HEALTHY),
+      ...Array(2).fill({ ...HEALTHY, schedules: [], runs: [] }),
+    ],
+    [{ ...SCHEDULE, stage: { nodes: ["n4", "n1", "n2", "n3"], checks: SCHEDULE.checks } }],
+  );
   assertEquals(
     listDeployed(schedules[0], nodes, new Set(["n5"])).map(({ name, label }) => `${name} ${label}`),
     ["n4 updated", "n1 failing", "n2 checking", "n3 changing", "n0 waiting", "n5 waiting"],

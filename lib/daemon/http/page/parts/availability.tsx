@@ -69,9 +69,7 @@ export function Bar(
       <div class="steps">
         {steps.map(({ fromMs, length, filled, parts }, index) => {
           const from = clockText(fromMs, nowMs);
-          const texts = parts.map(({ tone, share }) =>
-            `${percentText(share)} ${TONES[tone]}`
-          );
+          const texts = parts.map(({ tone, share }) => `${percentText(share)} ${TONES[tone]}`);
           return (
             <span
               key={index}

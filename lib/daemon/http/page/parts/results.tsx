@@ -107,9 +107,7 @@ export function Remedies({ failures }: { failures: readonly MemberFailure[] }): 
       {(same) => (
         <p class={same[0].text.startsWith(FAILED) ? "remedy" : "muted remedy"} key={same[0].text}>
           {same[0].text}
-          {same.length < failures.length && ` (${
-            listText(same.map(({ node }) => node))
-          })`}
+          {same.length < failures.length && ` (${listText(same.map(({ node }) => node))})`}
         </p>
       )}
     </Some>
