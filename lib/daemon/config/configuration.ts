@@ -151,7 +151,8 @@ export function describeConfiguration({ given }: Configuration): string {
   const rows = Object.entries<Flag>(DAEMON_SETTINGS).filter(([, { only }]) => only !== "flag")
     .map(([name, flag]) => {
       const { texts, source } = given.find((one) => one.name === name) ?? {};
-      const fallback = "default" in flag ? flag.default : "value" in flag ? "" : "false";
+      const unset = "value" in flag ? "" : String(flag.isOnByDefault ?? false);
+      const fallback = "default" in flag ? flag.default : unset;
       const value = texts && isSecret(name) ? "(secret)" : texts?.join(",") ?? fallback;
       const origin = source?.replaceAll(`: ${name}`, "") ?? "default";
       return [name, printable(value || "-"), printable(origin)];

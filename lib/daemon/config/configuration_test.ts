@@ -71,6 +71,10 @@ Deno.test("a flag wins over a variable, that over config.d, and that over config
   assertMatch(text, /^label +env +variable GOSSIPCHECK_LABEL$/m);
   assertMatch(text, /^peers +a,b +\S+config.yaml:6, \S+b.yaml:4$/m);
   assertMatch(text, /^log-format +text +default$/m);
+  assertMatch(text, /^insecure +false +default$/m);
+  assertMatch(text, /^exact-commands +true +default$/m);
+  const off = describeConfiguration(await load({}, ["-exact-commands=false"]));
+  assertMatch(off, /^exact-commands +false +(?!default)/m);
   assertEquals((await load(files, ["-config=none"])).settings.name, undefined);
 });
 
