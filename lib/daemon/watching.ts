@@ -100,7 +100,8 @@ export function startWatching(
   findCheck = (schedule, check) => fleet.findCheck(schedule, check);
   const findIntervalMs = (schedule: string) =>
     catalog.get(schedule)?.timetable.intervalMs(common.clock.wallMs()) ?? 0;
-  for (const last of fleet.listRunsBeforeUpgrade(findIntervalMs)) schedules.noteUpgrade(last);
+  schedules.decideHolds(fleet.listRunsBeforeUpgrade(findIntervalMs), (it) => fleet.probed(it));
+  fleet.recordUpgrade();
   state.watchCommits?.(({ errors }) => errors > 0 && fleet.writeFailed());
   for (const type of STATUS_EVENTS) events.on(type, (event) => fleet.notice(event));
   events.on("member_changed", ({ name }) => fleet.memberChanged(name));

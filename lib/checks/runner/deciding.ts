@@ -29,7 +29,7 @@ import { makePlan, previewAction } from "./planning.ts";
 import { type Dependencies, unmetCondition } from "./preconditions.ts";
 import { awaitReplacements } from "./purge_wait.ts";
 import type { SharedCalls } from "./shared_calls.ts";
-import { type FailedResult, hasFailed, makeProbe, type Task } from "./task.ts";
+import { type FailedResult, hasFailed, hashFingerprint, makeProbe, type Task } from "./task.ts";
 import type { Run } from "./types.ts";
 import { isSubscriber } from "../../model/change_groups.ts";
 import { deriveReason } from "../../model/private_span.ts";
@@ -77,7 +77,11 @@ export async function examine(
   order: Check = task.check,
 ): Promise<ProbeAttempt> {
   const attempt = await attemptProbe(task, parts, order);
-  if (attempt.found) task.run.onExamined?.(task.check.name, attempt.found.outcome);
+  const outcome = attempt.found?.outcome;
+  const fingerprint = () => hashFingerprint(task);
+  if (outcome) {
+    task.run.onExamined?.(task.check.name, { outcome, isDown: task.isDown, fingerprint });
+  }
   return attempt;
 }
 

@@ -163,6 +163,8 @@ export interface Task {
   hasRunCommand?: boolean;
   /** Whether the check has found a service in the middle of its start. */
   isStarting?: boolean;
+  /** As in `Examination`. */
+  isDown?: boolean;
   /** What the check has passed to the environment of its action. */
   variables?: Readonly<Record<string, string>>;
   /** What the last probe has observed, as input for the plan. */
@@ -218,6 +220,9 @@ export function makeProbe(
     },
     onStarting: () => {
       task.isStarting = true;
+    },
+    onDown: () => {
+      task.isDown = true;
     },
     precedesRestart: task.precedesRestart,
     isBulk: task.isBulk,

@@ -67,6 +67,15 @@ export interface RunJournal {
   readonly resumesAll?: boolean;
 }
 
+/** What a check has found before any repair. */
+export interface Examination {
+  readonly outcome: Outcome;
+  /** Whether a service, a container or a process that must run does not. */
+  readonly isDown?: boolean | undefined;
+  /** Returns the hash of the check's filled-in form. */
+  readonly fingerprint?: () => string;
+}
+
 /** The circumstances of a run. `local-check` needs none of them. */
 export interface RunContext {
   /** `GOSSIPCHECK_BATCH` of the commands, and part of the ids of the actions. */
@@ -117,7 +126,7 @@ export interface RunContext {
    */
   onWait?(check: Check, what: string | undefined, found: RedactedResult): void;
   /** Called with the first outcome of a check, before anything is decided from it. It is not redacted. */
-  onExamined?(check: string, outcome: Outcome): void;
+  onExamined?(check: string, found: Examination): void;
   /** Called with the result of a repair that systemd or apt may still reject. Its dependents run meanwhile. */
   onProvisional?(result: RedactedResult): void;
   /** Called with each result as soon as it is final. */

@@ -326,6 +326,11 @@ export class Fleet implements FleetView {
     });
   }
 
+  /** As `recordUpgrade` of this node's own state. */
+  recordUpgrade(): void {
+    this.#own.recordUpgrade();
+  }
+
   /** To be called when `accepted`, `acks`, `heldBy` or `isRollingOut` may answer differently. */
   holdsChanged(): void {
     if (!this.#timers.closed) this.#publishChanges();

@@ -224,6 +224,11 @@ export class OwnChecks {
     return [...this.#runs.values()].filter(({ schedule }) => !this.#stored.has(schedule));
   }
 
+  /** Stores those runs under this version, so that the next start is no upgrade, even after a crash. */
+  recordUpgrade(): void {
+    for (const run of this.listRunsBeforeUpgrade()) this.#write(run);
+  }
+
   /** The state of one check. */
   findCheck(schedule: string, check: string): CheckState | undefined {
     return this.#runs.get(schedule)?.checks.find(({ result }) => result.check === check);
@@ -548,6 +553,10 @@ export class OwnChecks {
   #store(run: RunState): void {
     this.#storeSpans(run.schedule);
     this.#stored.set(run.schedule, run);
+    this.#write(run);
+  }
+
+  #write(run: RunState): void {
     const bytes = encodeMessage(RUN_STATE, { ...run, release: VERSION });
     void this.#options.records.put(run.schedule, bytes, { lazy: true });
   }

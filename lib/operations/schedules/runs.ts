@@ -36,7 +36,9 @@ const REPAIR_WAIT_MS = 500;
 export interface RunsHost extends RunHost, DrainHost, Pick<SecretWaitHost, "findAwaitedSecrets"> {
   /** Whether the schedule applies to this node, also while that is stopping. */
   readonly applies: (name: string) => boolean;
-  readonly boot: Pick<Boot, "isBooting" | "finished" | "recordRun">;
+  readonly boot: Pick<Boot, "isBooting" | "finished" | "recordRun" | "awaitsRun">;
+  /** As `UpgradeRuns.ensure`. */
+  readonly ensureUpgradeRun: (name: string) => Promise<void> | undefined;
   readonly startPhase: Pick<StartPhase, "pending">;
   /** Kills running actions. */
   readonly signal: AbortSignal;
@@ -206,6 +208,8 @@ export class Runs {
   ): Promise<void> {
     const { boot, catalog, clock, repairs, signal, timers } = this.#host;
     const { probesOnly } = options;
+    const upgradeRun = this.#host.ensureUpgradeRun(this.#name);
+    if (upgradeRun) await upgradeRun;
     const gate = this.#host.deployments()?.findGate(this.#name);
     if (gate) await gate;
     const isBooting = await boot.isBooting();

@@ -135,6 +135,11 @@ export class ServingMemory {
     return this.#states.get(schedule)?.passed.has(check) ?? false;
   }
 
+  /** The beginning of the fingerprint with which a check has last passed here, if that is known. */
+  findPassedFingerprint(schedule: string, check: string): string | undefined {
+    return this.#states.get(schedule)?.passed.get(check)?.fingerprint;
+  }
+
   /**
    * Whether a check is new, or has changed in its filled-in form, including its secrets. It stops being new
    * when it passes. A check without a repair also stops being new with a failure that no change is going to

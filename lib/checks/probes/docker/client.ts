@@ -95,7 +95,10 @@ exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
     throw new DockerTimeoutError(`docker did not answer within ${Math.ceil(timeoutMs / 1_000)} s`);
   }
   if (end.code === NOT_INSTALLED) throw new HostError("the program docker is not installed");
-  if (end.code === STOPPED) throw new HostError("docker.service is stopped; start it");
+  if (end.code === STOPPED) {
+    context.isDown?.();
+    throw new HostError("docker.service is stopped; start it");
+  }
   if (droppedBytes > 0) throw new HostError(`docker printed more than ${OUTPUT_MAX_BYTES} bytes`);
   return { code: end.code, stdout: output, stderr: errors?.output ?? "" };
 }

@@ -18,6 +18,7 @@ import {
 } from "../../check_type.ts";
 import { BOOLEAN, type Kind, listOf, NAME, PATH } from "../../fields/kinds.ts";
 import { discoverProject } from "../../probes/compose/discover.ts";
+import { isProjectDown } from "../../probes/compose/outage.ts";
 import { requireCompose } from "../../probes/compose/version.ts";
 import { withRemainingTime } from "../../probes/docker/client.ts";
 import { formatConfigCommand, type ProjectSpec } from "../../probes/compose/spec.ts";
@@ -132,6 +133,7 @@ export const COMPOSE: CheckType = defineCheckType({
     const spec = readSpec(given);
     const project = await readStarted(spec, context);
     context.keepSeen?.(project);
+    if (isProjectDown(project)) context.isDown?.();
     const outcome = judge(project, project.config ? await trackDeactivated(project, context) : []);
     // Otherwise its containers have shown that Compose works.
     if (project.config && outcome.status !== "pass") await requireCompose(context);

@@ -1,21 +1,37 @@
 /** An upgrade alone changes no host. A check that is broken while its daemon is down stands for a new verdict. */
-import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
-import { encodeMessage, tryDecode } from "../../../../lib/base/msgpack_codec.ts";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import {
+  boolean,
+  encodeMessage,
+  list,
+  row,
+  text,
+  tryDecode,
+} from "../../../../lib/base/msgpack_codec.ts";
 import { RUN_STATE } from "../../../../lib/monitoring/collectors/codec.ts";
+import { answerCommand } from "../../simulator/commands.ts";
 import { check, notifying, repaired } from "../../simulator/daemons.ts";
 import { shopRole } from "../../simulator/service.ts";
-import { fleetOf, OLD, startLab } from "../deploys/deploy_lab.ts";
+import { fleetOf, managed, OLD, startLab } from "../deploys/deploy_lab.ts";
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 const HELD = /found by an upgrade, and held until .*"gcheck schedule run app -retry": /;
 
 /** Members that have run a deployed role for a while. */
-async function running(role, { size = 1, keys = { every: "1m" }, hasService = false } = {}) {
+async function running(
+  role,
+  { size = 1, keys = { every: "1m" }, hasService = false, secrets } = {},
+) {
   const http = { hostname: "127.0.0.1", port: 3507 };
-  const lab = await startLab(size, { hasService, settings: { ...notifying(), http } });
+  const lab = await startLab(size, {
+    hasService,
+    isKeyed: !!secrets,
+    settings: { ...notifying(), http },
+  });
+  lab.files.password = "first-password";
   lab.files["app.json"] = role;
-  lab.files["fleet.json"] = fleetOf({ app: { nodes: "*", ...keys } });
+  lab.files["fleet.json"] = fleetOf({ app: { nodes: "*", ...keys } }, secrets);
   await lab.run("deploy fleet.json -canary-watch 0s");
   await lab.world.pass(3 * MINUTE);
   lab.world.web.take();
@@ -24,8 +40,12 @@ async function running(role, { size = 1, keys = { every: "1m" }, hasService = fa
     repairs: () => lab.world.repairs.map(({ node, check }) => `${node} ${check}`),
     health: async (member = lab.world.daemons[0]) =>
       (await lab.world.until(member.http("/healthz/app"), MINUTE)).status,
+    async runNow(flags = "") {
+      await lab.run(`schedule run app ${flags}`.trim());
+      await lab.world.pass(20_000);
+    },
     /** Restarts a member on a state that another version has left, with these checks broken. */
-    async upgrade(member, broken, { edit = (state) => state, reboots = false } = {}) {
+    async upgrade(member, broken, { edit = (state) => state, reboots = false, sql } = {}) {
       await lab.world.until(member.stop({ graceMs: 0 }), MINUTE);
       if (reboots) member.cutPower();
       const where = "collection = 'fleet.runs' AND key = 'app'";
@@ -37,6 +57,7 @@ async function running(role, { size = 1, keys = { every: "1m" }, hasService = fa
         release: undefined,
       });
       member.disk.query(`UPDATE record SET value = x'${bytes.toHex()}' WHERE ${where}`);
+      if (sql) member.disk.query(sql);
       member.break(...broken);
       await member.start();
     },
@@ -141,8 +162,8 @@ Deno.test("a held file of a service is not written, and the service is not resta
   using lab = await running(shopRole(OLD), { hasService: true });
   const { world, member, services: [service] } = lab;
   const { path } = Object.values(lab.files["app.json"]).find(({ content }) => content);
-  await lab.upgrade(member, []);
   member.machine.folders.put(path, "as another version reads it");
+  await lab.upgrade(member, []);
   await world.pass(5 * MINUTE);
   assertEquals([lab.texts(path), await lab.health()], [["as another version reads it"], 200]);
   assertMatch(await lab.run("status", 1), HELD);
@@ -199,17 +220,172 @@ Deno.test("a repair that the last version has postponed is held, also after a re
   assertMatch(await lab.run("status", 1), HELD);
 });
 
-Deno.test("an upgrade runs no schedule out of its time, and its hold outlasts the wait", async () => {
-  using lab = await running(repaired("motd"), { keys: { cron: "0 * * * *" } });
-  const { world, member } = lab;
-  await world.pass(61 * MINUTE);
-  const runs = member.runs.length;
-  await lab.upgrade(member, ["motd"]);
-  await world.pass(MINUTE);
-  await member.start();
-  await world.pass(MINUTE);
-  assertEquals(member.runs.length, runs);
-  await world.pass(60 * MINUTE);
-  assert(member.runs.length > runs);
+Deno.test("a failure after the run of the upgrade is drift, also after a crash", async () => {
+  for (const keys of [{ every: "24h" }, { cron: "0 3 1 1 *" }]) {
+    using lab = await running({ ...repaired("late"), ...repaired("later") }, { keys });
+    const { world, member } = lab;
+    await lab.runNow();
+    await lab.upgrade(member, []);
+    await world.pass(20_000);
+    member.break("late");
+    member.kill();
+    await member.start();
+    await world.pass(20_000);
+    member.break("later");
+    await lab.runNow();
+    assertEquals(lab.repairs().sort(), ["n0 late", "n0 later"]);
+  }
+});
+
+Deno.test("a daemon that is killed before that run takes it at its next start", async () => {
+  using lab = await running(repaired("motd", { retry: { attempts: 5, delay: "10s" } }));
+  await lab.upgrade(lab.member, ["motd"]);
+  await lab.world.pass(15_000);
+  await lab.member.start();
+  await lab.world.pass(5 * MINUTE);
   assertEquals(lab.repairs(), []);
+  assertMatch(await lab.run("status", 1), HELD);
+});
+
+Deno.test("a cron schedule shows its holds at once, and runs no command out of its time", async () => {
+  using lab = await running(
+    {
+      ...repaired("motd"),
+      backup: { type: "command", command: "back-up" },
+      ...repaired("copy", { depends_on: "backup" }),
+    },
+    { keys: { cron: "0 3 1 1 *" } },
+  );
+  const { world, member } = lab;
+  let backups = 0;
+  answerCommand(member.machine, "back-up", () => {
+    backups++;
+    return 0;
+  });
+  await lab.runNow();
+  await lab.upgrade(member, ["motd", "copy"]);
+  await world.pass(MINUTE);
+  assertEquals([backups, lab.repairs()], [1, []]);
+  assertMatch(await lab.run("status", 1), /held until "gcheck schedule run app -retry": /);
+  await lab.runNow();
+  assertEquals(lab.repairs(), ["n0 copy"]);
+  await lab.runNow("-retry");
+  assertEquals(lab.repairs(), ["n0 copy", "n0 motd"]);
+});
+
+Deno.test("a paused schedule takes that run when it is resumed", async () => {
+  for (const keys of [{ every: "24h" }, { cron: "0 3 1 1 *" }]) {
+    using lab = await running({ ...repaired("motd"), ...repaired("late") }, { keys });
+    const { world, member } = lab;
+    await lab.runNow();
+    await lab.run("schedule pause app");
+    const checked = [];
+    member.machine.onChecked = (name) => checked.push(name);
+    await lab.upgrade(member, ["motd"]);
+    await world.pass(MINUTE);
+    await member.start();
+    await world.pass(MINUTE);
+    assertEquals(checked, []);
+    await lab.run("schedule resume app");
+    await world.pass(20_000);
+    member.break("late");
+    await lab.runNow();
+    assertEquals(lab.repairs(), ["n0 late"]);
+  }
+});
+
+Deno.test("a service that is down is never held, nor is its health check", async () => {
+  using lab = await running(shopRole(OLD), { hasService: true });
+  const { world, member, services: [service] } = lab;
+  service.stop();
+  await lab.upgrade(member, []);
+  await world.pass(2 * MINUTE);
+  assertEquals([service.starts.length, await lab.health()], [1, 200]);
+  member.break("answers");
+  await world.pass(2 * MINUTE);
+  assertEquals(await lab.health(), 503);
+});
+
+Deno.test("the hold of a service's check ends when the service dies", async () => {
+  const runs = { type: "service", name: "shop", running: true, action: "repair it" };
+  using lab = await running({ runs }, { hasService: true });
+  const { world, member, services: [service] } = lab;
+  const inspect = member.machine.inspect;
+  member.machine.inspect = (script, call) =>
+    call?.args?.includes("shop.service")
+      ? Promise.resolve({ code: 1, output: "" })
+      : inspect(script, call);
+  await lab.upgrade(member, []);
+  await world.pass(2 * MINUTE);
+  assertMatch(await lab.run("status", 1), HELD);
+  member.machine.inspect = inspect;
+  service.stop();
+  await world.pass(90_000);
+  assertEquals([lab.repairs()[0], await lab.health()], ["n0 it", 503]);
+});
+
+const WITH_SECRET = { keys: { every: "24h" }, secrets: { db: { nodes: "*", file: "password" } } };
+
+Deno.test("a new secret or variable ends a hold", async () => {
+  const role = {
+    env: managed("/srv/env", "{{secrets.db}}"),
+    site: managed("/srv/site", '{{tags.site | default "none"}}'),
+  };
+  using lab = await running(role, WITH_SECRET);
+  const { world, member } = lab;
+  const texts = () => [...lab.texts("/srv/env"), ...lab.texts("/srv/site")];
+  for (const name of ["env", "site"]) member.machine.folders.put(`/srv/${name}`, "other");
+  await lab.upgrade(member, []);
+  await lab.runNow();
+  assertEquals(texts(), ["other", "other"]);
+  await member.start();
+  lab.files.password = "second-password";
+  await lab.run("secret set db -nodes * -file password");
+  await world.pass(MINUTE);
+  assertEquals(texts(), ["second-password", "other"]);
+  await lab.run("tags set site=east -nodes n0");
+  await lab.runNow();
+  assertEquals(texts(), ["second-password", "east"]);
+});
+
+Deno.test("a secret that is set before that run reaches its file", async () => {
+  using lab = await running(
+    { env: managed("/srv/env", "{{secrets.db}}") },
+    { ...WITH_SECRET, size: 2 },
+  );
+  const { world } = lab;
+  await lab.run("schedule pause app");
+  await world.pass(5_000);
+  await lab.upgrade(world.daemons[1], []);
+  lab.files.password = "second-password";
+  await lab.run("secret set db -nodes * -file password");
+  await world.pass(MINUTE);
+  await lab.run("schedule resume app");
+  await world.pass(MINUTE);
+  assertEquals(lab.texts("/srv/env"), ["second-password", "second-password"]);
+});
+
+Deno.test("the holds that 0.14.0 has stored stay, and those that it has only armed are decided", async () => {
+  using lab = await running(
+    { ...repaired("held"), ...repaired("armed") },
+    { keys: { every: "24h" } },
+  );
+  const { world, member } = lab;
+  const rows = ["held", "armed"].map((check) => ({
+    check,
+    hash: "old",
+    hasFailed: check === "held",
+  }));
+  const name = text({ max: 64 });
+  const bytes = encodeMessage(list(row({ check: name, hash: name, hasFailed: boolean })), rows);
+  const sql = "INSERT INTO record (collection, key, value) " +
+    `VALUES ('schedules.upgrade_holds', 'app', x'${bytes.toHex()}')`;
+  const outcome = { status: "fail", reason: "missing" };
+  const edit = (state) => ({ ...state, result: { ...state.result, outcome } });
+  await lab.upgrade(member, ["held"], { sql, edit });
+  await world.pass(20_000);
+  member.break("armed");
+  await lab.runNow();
+  assertEquals(lab.repairs(), ["n0 armed"]);
+  assertMatch(await lab.run("status", 1), HELD);
 });
