@@ -8,7 +8,7 @@ import type { Refusal } from "../gossip/batches/types.ts";
 import { Replication } from "../gossip/replication/replication.ts";
 import type { PeerCalls } from "../gossip/transport/peer_calls.ts";
 import type { LocalState } from "./journal/node_state.ts";
-import { ClusterIdentity, type ClusterMove } from "../gossip/identity/cluster_identity.ts";
+import { ClusterIdentity } from "../gossip/identity/cluster_identity.ts";
 import { isActive } from "../gossip/swim/members.ts";
 import { ExpiredMembers } from "../gossip/identity/expired.ts";
 import { RenamedMembers } from "../gossip/identity/renamed.ts";
@@ -30,7 +30,7 @@ import { CatchUpPhase } from "./catch_up_phase.ts";
 import type { StartPhase } from "../model/start_phase.ts";
 import { AwaitedMembers } from "./awaited_members.ts";
 import type { ClientAccess } from "./client_access.ts";
-import { type ChosenState, readKeysAndLabel } from "./cluster.ts";
+import { checkReloadedKeys, readKeysAndLabel, writeClusterFile } from "./cluster.ts";
 import type { DaemonEvents } from "./events.ts";
 import type { FactWatch } from "./fact_watch.ts";
 import type { HttpService } from "./http.ts";
@@ -57,13 +57,8 @@ export interface Resources {
   readonly http: HttpService | undefined;
   /** The open address of `-agent-check`. */
   readonly agent?: StreamListener | undefined;
-  /** The stored state that this node has started with, and its cluster. */
-  readonly chosen: ChosenState;
-  /**
-   * Set if the previous daemon of this process stopped because the node was moved. Its state is then set
-   * aside.
-   */
-  readonly move?: ClusterMove;
+  /** Whether the state of another cluster was set aside at this start. */
+  readonly wasMoved: boolean;
 }
 
 /** The options that most modules take. */
@@ -80,6 +75,7 @@ export interface Common extends Runtime {
 export class Core {
   readonly #missed: MissedForgetting;
   readonly #envelope: ReturnType<typeof clusterEnvelope>;
+  readonly #claim: OwnClaim;
   #isStopping = false;
 
   readonly resources: Resources;
@@ -108,21 +104,17 @@ export class Core {
 
     const envelope = clusterEnvelope(settings, runtime);
     this.#envelope = envelope;
-    const former = {
-      members: known?.formerOrRemoved() ?? [],
-      upCount: known?.lastAlive().length ?? 0,
-    };
     const claim = new OwnClaim({
       configuredId: settings.clusterId,
       keysAndLabel: readKeysAndLabel(envelope),
-      former: state.wasInUse ? former : undefined,
+      hasState: state.wasInUse ?? false,
       hasPeers: settings.peers.length > 0,
-      claim: resources.chosen.claim,
-      wasMoved: resources.chosen.wasMoved ?? false,
       records: records(CLUSTER_RECORDS),
       random,
       log,
     });
+
+    this.#claim = claim;
 
     const awaited = new AwaitedMembers(known?.former() ?? [], clock);
     this.tags = new OwnTags(settings.tags, records("tags"), log);
@@ -215,12 +207,17 @@ export class Core {
     this.expired = expired;
     // The membership has not restored the members whose time had run out.
     for (const member of known?.former() ?? []) expired.add(member);
+    // After `gcheck leave`, any cluster may follow.
+    const copyClaim = () =>
+      writeClusterFile(forgotten.hasRetired(name) ? undefined : claim.stored, resources);
+    copyClaim();
+    forgotten.onLeavingChange(copyClaim);
     const cluster = new ClusterIdentity({
       name: settings.clusterName,
       own: claim,
       node,
       replication,
-      hasRetired: () => forgotten.hasRetired(name),
+      onChange: copyClaim,
       timers,
       log,
     });
@@ -230,7 +227,10 @@ export class Core {
     events.on("member_changed", ({ name }) => renamed.memberChanged(name));
     events.on("member_changed", ({ name }) => expired.review(name));
     events.on("caught_up", () => renamed.review());
-    events.on("keys_changed", () => cluster.keysChanged(readKeysAndLabel(envelope)));
+    events.on("keys_changed", () => {
+      claim.change(readKeysAndLabel(envelope));
+      copyClaim();
+    });
     events.on("operator_entry", () => cluster.entryAdded());
   }
 
@@ -242,6 +242,11 @@ export class Core {
   /** Whether this node sends and accepts only traffic that is encrypted with a cluster key. */
   get isEncrypted(): boolean {
     return !readKeysAndLabel(this.#envelope).keys.includes("");
+  }
+
+  /** Raises `UsageError` if the keyring file now has the keys of what may be another cluster. */
+  checkKeyring(): void {
+    checkReloadedKeys(this.#claim.stored, this.resources);
   }
 
   /** Publishes the tags in effect, to the other members and as an event. */

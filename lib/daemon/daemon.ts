@@ -1,9 +1,6 @@
 /**
  * The daemon: assembles a node from its parts, and starts, stops and reloads it.
  *
- * A daemon belongs to one cluster. If it finds that its node has been moved to another one, `service.ts`
- * stops it and starts a new daemon with a `move`: the ids of both clusters, and the addresses to join.
- *
  * Invariants:
  * - Each part receives only parts that were built before it. It reaches later parts through events or
  *   listeners.
@@ -38,7 +35,7 @@ import { nodePolicy } from "../operations/security/node_policy.ts";
 import { Trust } from "../operations/security/trust.ts";
 import { Batches } from "./batches.ts";
 import { ClientAccess } from "./client_access.ts";
-import { openClusterState } from "./cluster_state.ts";
+import { openClusterState } from "./cluster.ts";
 import { findLimitExcess } from "./api/limited_entries.ts";
 import { Core, type Resources } from "./core.ts";
 import type { DaemonEvents } from "./events.ts";
@@ -58,7 +55,7 @@ import type { Artifacts } from "../operations/artifacts/artifacts.ts";
 import { Notices } from "./notices.ts";
 
 /** What a daemon needs before it has opened anything. */
-type StartOptions = Pick<Resources, "settings" | "runtime" | "move">;
+type StartOptions = Pick<Resources, "settings" | "runtime">;
 
 /** A running node, from `start` to `stop`. */
 export class Daemon {
@@ -106,7 +103,7 @@ export class Daemon {
     cleanup.defer(() => bound.clients?.close());
     const name = settings.name ?? defaultName(runtime.hostname, bound.address.port);
 
-    const { state, chosen } = openClusterState({ ...options, name, bound });
+    const { state, wasMoved } = openClusterState({ ...options, name, bound });
     cleanup.defer(() => void state.close());
 
     const trust = new Trust({
@@ -152,7 +149,7 @@ export class Daemon {
       facts,
       http,
       agent,
-      chosen,
+      wasMoved,
     });
     // The start has succeeded, so cancel the cleanup. From now on, `stop` closes the resources.
     cleanup.move();
@@ -164,7 +161,7 @@ export class Daemon {
    * `META_MAX_BYTES`.
    */
   constructor(resources: Resources) {
-    const { name, settings, runtime, trust, facts, move } = resources;
+    const { name, settings, runtime, trust, facts } = resources;
     const core = new Core(resources);
     this.#core = core;
     const { node, events, cluster, common } = core;
@@ -304,14 +301,7 @@ export class Daemon {
     batches.resume(schedules.detachedIds);
     guarded.failAbandonedDrain();
     this.finished = this.#run();
-    if (move) node.membership.rejoin(move.addresses);
     cluster.start();
-  }
-
-  /** The ports that it listens on for other nodes and for clients; the settings may say 0. */
-  get ports(): { readonly nodes: number; readonly clients: number | undefined } {
-    const { sockets, clients } = this.#core.resources.bound;
-    return { nodes: sockets.datagrams.local.port, clients: clients?.local.port };
   }
 
   /** Whether it asks a helper process which account has opened a connection. */
@@ -402,6 +392,7 @@ export class Daemon {
     // The steps that can reject the settings come first.
     const policy = nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
     this.#validateTags(settings.tags);
+    this.#core.checkKeyring();
     const applyKeys = resources.trust.prepareKeys(settings.trustedKeysFile);
     await node.reconfigure(settings);
 

@@ -4,7 +4,7 @@
  */
 import type { Peer } from "../gossip/batches/types.ts";
 import type { ListedMember } from "../checks/templates/render.ts";
-import { isUpMember, type OwnClaim } from "../gossip/identity/own_claim.ts";
+import type { OwnClaim } from "../gossip/identity/own_claim.ts";
 import type { TargetedMember } from "../model/target.ts";
 import type { Node } from "./network/node.ts";
 import { isUp } from "../model/views/read_model.ts";
@@ -35,8 +35,6 @@ export interface MemberView {
   readonly isAlone: () => boolean;
   /** The health of this node's own network, by its probes: 0 is healthy, and by default 7 the worst. */
   readonly healthScore: () => number;
-  /** Whether the stored state may belong to a cluster that this node was moved out of. */
-  readonly mayBeMoved: () => boolean;
 }
 
 /** The view of one node. */
@@ -60,7 +58,7 @@ export function memberView(
         ...peers.peers().filter((peer) => peer.runsGossipcheck && !claim.excludes(peer)),
       ]
         .map(({ name, address, tags, facts }) => ({ name, address: address.host, tags, facts })),
-      ...claim.excludes(undefined) ? [] : awaited.list(),
+      ...awaited.list(),
     ],
     isUp: (name) => name === self || isUp(peers.peer(name)),
     up: () => peers.peers().filter(isUp).map(({ name }) => name),
@@ -73,7 +71,5 @@ export function memberView(
     ],
     isAlone: () => peers.peers().length === 0 && node.unjoinedPeers().length === 0,
     healthScore: () => node.membership.healthScore,
-    mayBeMoved: () =>
-      claim.isRekeyed && node.reachedPeers() === "none" && !peers.peers().some(isUpMember),
   };
 }

@@ -27,7 +27,7 @@ export interface DaemonSecrets extends SecretService {
 
 /** Opens the map and the stored values. Raises `StoreError` and `WireError`. */
 export function openSecrets(core: Core): DaemonSecrets {
-  const { node, events, common, forgotten, resources: { name, runtime, trust, chosen } } = core;
+  const { node, events, common, forgotten, resources: { name, runtime, trust, wasMoved } } = core;
   const map: ReplicatedMap = common.replication.map({
     name: SECRETS,
     maxKeys: SECRET_NAMES_MAX,
@@ -56,7 +56,7 @@ export function openSecrets(core: Core): DaemonSecrets {
     store: runtime.secretStore?.({ name }),
     readOwnFiles: runtime.readSecrets,
     isLeaving: () => forgotten.isLeaving,
-    wasMoved: chosen.wasMoved ?? false,
+    wasMoved,
   });
   const survey = new SecretSurvey({ ...common, map, trust, peers: node.peers });
   forgotten.onLeavingChange(() => keeper.review());

@@ -15,7 +15,7 @@ import type { PageFiles } from "../base/platform/page.ts";
 import { needsProcesses as needsProcessesFor } from "../operations/security/node_policy.ts";
 import type { TrustRuntime } from "../operations/security/trust.ts";
 import type { ChunkFiles, FolderThread, ReadSmallFiles } from "../base/platform/folders.ts";
-import type { OpenGraphStore } from "../base/platform/runtime.ts";
+import type { ClusterFile, OpenGraphStore } from "../base/platform/runtime.ts";
 import type { SecretStore } from "../base/platform/secret_store.ts";
 
 /** The settings of one daemon, without those that `lib/daemon/startup` turns into its runtime. */
@@ -37,6 +37,8 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly detachedActions: (options: { name: string }) => DetachedActions | undefined;
   /** The chunk cache of the node `name`; undefined without a state directory. */
   readonly chunkFiles?: (options: { name: string }) => ChunkFiles | undefined;
+  /** The cluster file of the node `name`. Absent without a state directory. */
+  readonly clusterFile?: (name: string) => ClusterFile;
   readonly folderThread?: FolderThread;
   readonly readSmallFiles?: ReadSmallFiles;
   /** The command that starts the writer. */

@@ -9,6 +9,7 @@ import { clientToken } from "../operations/security/tokens/client_token.ts";
 import { TrustGate } from "../operations/security/gate.ts";
 import { nodePolicy } from "../operations/security/node_policy.ts";
 import { checkClientAccess } from "./client_access.ts";
+import { checkClusterState } from "./cluster.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 import { httpTlsPort } from "./tls_port.ts";
 
@@ -17,6 +18,7 @@ export function checkSettings(settings: DaemonOptions, runtime: DaemonRuntime): 
   const { readRulesFile, clock, random } = runtime;
   encodeMeta(settings.tags);
   clusterEnvelope(settings, runtime);
+  checkClusterState(settings, runtime);
   httpTlsPort(settings, runtime)?.read();
   nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
   new TrustGate({ file: settings.trustedKeysFile, readRulesFile, clock });

@@ -1,7 +1,6 @@
 /** A machine with the state of 0.2.0 is upgraded, and moved to a cluster of a release. */
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import type { Json } from "../support/http_client.ts";
-import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, programsOf } from "./programs.ts";
 import { testState } from "./records.ts";
@@ -26,13 +25,14 @@ testState(
     await production.change("seed", `schedule add base ${file} -every=1s`);
     const state = `-state-dir=${staging.path("state-moved")}`;
     await production.add("moved", CURRENT, {}, ["-http=127.0.0.1:0", state]);
-    await eventually(async () => {
-      for (const name of ["moved", "seed"]) {
-        const { schedules } = await production.json(name, ["schedule", "list"]);
-        assertEquals(schedules.map(({ name }: Json) => name), ["base"]);
-      }
+    await production.node("moved").events.wait(({ event }) => event === "cluster_foreign", {
+      what: "cluster_foreign",
+      timeoutMs: 60_000,
     });
-    assert(production.node("moved").events.all.some(({ event }) => event === "state_set_aside"));
-    assert(!staging.runs("reset").includes("seed"));
+    for (const [name, expected] of [["moved", "reset"], ["seed", "base"]]) {
+      const { schedules } = await production.json(name, ["schedule", "list"]);
+      assertEquals(schedules.map(({ name }: Json) => name), [expected]);
+    }
+    assertEquals(staging.runs("reset").includes("seed"), false);
   },
 );

@@ -216,6 +216,14 @@ export interface NodeDirectories {
   writeIdentity(name: string, text: string): void;
 }
 
+/** The file in a node's directory that describes its cluster, for readers that cannot lock the database. */
+export interface ClusterFile {
+  /** The text; `undefined` if the file is missing or cannot be read. */
+  read(): string | undefined;
+  /** Replaces the file, whole or not at all. Raises `StoreError`. */
+  write(text: string): void;
+}
+
 /** An append-only file with rotation. All methods raise `HostError`. */
 export interface AppendFile {
   /**

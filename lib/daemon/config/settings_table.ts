@@ -227,7 +227,8 @@ export const DAEMON_SETTINGS = {
     meaning: "The id of the cluster, which `gcheck init` generates as 16 hexadecimal digits. The " +
       "member shares its state only with members of that cluster. If the member's state " +
       "directory contains state from a different cluster, the member archives the old state (see " +
-      "-restore-cluster).",
+      "-restore-cluster). Without this setting, a member that has state refuses to start with " +
+      "another label, or with a keyring that shares no key with the previous one.",
   },
   "cluster-name": {
     field: "clusterName",
@@ -253,7 +254,7 @@ export const DAEMON_SETTINGS = {
     only: "flag or variable",
     unset: "none",
     meaning: "Restore the archived state of the cluster with this id. A member archives its " +
-      "state when it finds that it has joined a different cluster, and logs `state_set_aside`. " +
+      "state when it starts in a different cluster, and logs `state_set_aside`. " +
       "You need this flag for one start only.",
   },
   "state-moved": {

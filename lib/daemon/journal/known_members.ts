@@ -3,7 +3,6 @@
  * without `-peers`. Saved members that the node does not find again count as failed.
  * @module
  */
-import type { NodeReference } from "../../base/address.ts";
 import { sameAddress } from "../../base/address.ts";
 import { KNOWN_MEMBERS_KEEP_MS, KNOWN_MEMBERS_MAX } from "../../base/limits.ts";
 import type { Address, Log, Store, Timers } from "../../base/platform/runtime.ts";
@@ -79,16 +78,6 @@ export class KnownMembers {
       if (wasMember) this.#changed.add(name);
     }
     this.#deleteOld();
-  }
-
-  /**
-   * The members from before the restart. If there are none, as in the oldest layout of the state, the removed
-   * members.
-   */
-  formerOrRemoved(): NodeReference[] {
-    const former = this.former();
-    if (former.length > 0) return former;
-    return Array.from(this.#known, ([name, { address }]) => ({ name, address }));
   }
 
   /** All saved addresses. */

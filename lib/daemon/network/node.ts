@@ -25,7 +25,6 @@ import type { GossipEvent, Refusal, RestoredState } from "../../gossip/batches/t
 import type { PeerEntry } from "../../base/peers.ts";
 import type { Address, ByteStream } from "../../base/platform/runtime.ts";
 import { LAN_SETTINGS, type SwimSettings } from "../../gossip/swim/config.ts";
-import type { WithheldMembers } from "../../gossip/swim/local_node.ts";
 import { Membership } from "../../gossip/swim/membership.ts";
 import { decodeMeta, encodeMeta, type Presence } from "../../gossip/swim/meta.ts";
 import { isSerfMessage } from "../../gossip/swim/serf.ts";
@@ -93,8 +92,6 @@ export interface NodeOptions {
   readonly cluster?: {
     /** The claim to publish. */
     readonly publishedClaim: string;
-    /** The members of this node that may be those of another cluster. */
-    readonly withheldMembers: WithheldMembers;
     /** Whether a member may be of another cluster. */
     excludes(member: Peer | undefined): boolean;
   };
@@ -177,7 +174,6 @@ export class Node {
       },
       envelope,
       effects: this.#swimHost,
-      withheldMembers: () => cluster?.withheldMembers ?? "none",
       clock,
       random,
       notice: (to, maxBytes) => this.#disseminationHost.notice(to, maxBytes),

@@ -34,6 +34,7 @@ import {
   defaultStateDirectory,
   DenoNodeDirectories,
   nodeDirectory,
+  openClusterFile,
   openGraphStore,
   openNodeStore,
 } from "../../base/deno/storage/state_directory.ts";
@@ -156,9 +157,11 @@ export function createRuntime(
     openAppendFile: (path, reservePath) =>
       new RotatingFile({ path, reservePath, keep: AUDIT_FILES_KEPT }),
     openStore: (options) => root === undefined ? undefined : openNodeStore({ root, ...options }),
-    ...(root === undefined
-      ? {}
-      : { nodeDirectories: new DenoNodeDirectories({ root }), machine: readMachine() }),
+    ...(root === undefined ? {} : {
+      nodeDirectories: new DenoNodeDirectories({ root }),
+      machine: readMachine(),
+      clusterFile: (name: string) => openClusterFile({ root, name }),
+    }),
     graphStore: ({ name }) =>
       root === undefined ? undefined : (options) => openGraphStore({ root, name }, options),
     checkVariables: readVariables(settings.checkVariables),

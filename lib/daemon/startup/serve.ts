@@ -11,8 +11,7 @@ import type { DaemonSettings } from "../config/daemon_settings.ts";
 import { ownPathsOf } from "../config/own_paths.ts";
 import { Reloader } from "../config/reloader.ts";
 import { namingSources } from "../../base/flags/sources.ts";
-import type { Daemon } from "../daemon.ts";
-import { Service } from "../service.ts";
+import { Daemon } from "../daemon.ts";
 import { needsInterfaces, needsProcesses } from "../settings.ts";
 import { checkSettings } from "../settings_check.ts";
 import { CONFIG_MACHINE } from "../../base/deno/startup/config_machine.ts";
@@ -153,14 +152,12 @@ export async function serve(
   // Absolute, because clients have another working directory.
   const { tokenFile } = settings;
   const resolved = tokenFile === undefined ? {} : { tokenFile: resolve(tokenFile) };
-  const service = await namingSources(given, () =>
-    Service.start({
-      settings: { ...settings, ...resolved },
-      runtime,
-      onRestart: () => socketOptions?.enlargeReceiveBuffers(),
-    }));
+  const daemon = await namingSources(
+    given,
+    () => Daemon.start({ settings: { ...settings, ...resolved }, runtime }),
+  );
   socketOptions?.enlargeReceiveBuffers();
-  const needs = remainingNeeds(settings, service.daemon);
+  const needs = remainingNeeds(settings, daemon);
   const reloader = new Reloader({
     configuration,
     // These arguments have not asked for help.
@@ -168,22 +165,22 @@ export async function serve(
     untilAnswered,
     isPermitted: (wanted) => needs.processes || !needsProcesses(wanted),
     apply: async (wanted) => {
-      await service.reconfigure(wanted);
+      await daemon.reconfigure(wanted);
       log.level = wanted.logLevel;
     },
-    onPending: (names) => service.notePending(names),
+    onPending: (names) => daemon.notePending(names),
     log,
   });
   let isStopping = false;
-  onReload(() => isStopping || Promise.all([service.reload(), reloader.reload()]));
+  onReload(() => isStopping || Promise.all([daemon.reload(), reloader.reload()]));
   if (needs.processes) removeUnusedScripts(variables);
   revokePermissions(needs);
   serviceManager?.ready();
   try {
-    await Promise.race([stopping, service.finished]);
+    await Promise.race([stopping, daemon.finished]);
     isStopping = true;
     serviceManager?.stopping();
-    await service.stop({ graceMs: STOP_GRACE_MS });
+    await daemon.stop({ graceMs: STOP_GRACE_MS });
   } catch (error) {
     await fail(error, failing);
   }

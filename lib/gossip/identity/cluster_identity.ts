@@ -1,29 +1,18 @@
 /**
  * Tracks which cluster a running node belongs to. A node without the setting `cluster-id` compares its claim
- * (`own_claim.ts`) with the claims of its peers, and agrees with them by the rules of `cluster_claim.ts`.
+ * (`own_claim.ts`) with the claims of its peers, and agrees with them by the rules of `claim.ts`.
  *
  * Invariants:
- * - A node exchanges no batches and no calls with a member whose state may belong to another cluster.
+ * - A node exchanges no batches and no calls with a member of another cluster.
  * - A configured `cluster-id` never changes at run time, and merges with no other id.
- * - A node that finds that it was moved excludes all members, until a new daemon starts without the old
- *   state.
- * - The state of a former cluster is set aside, so that `-restore-cluster` can restore it.
  * @module
  */
-import type { Address, Log, Timers } from "../../base/platform/runtime.ts";
+import type { Log, Timers } from "../../base/platform/runtime.ts";
 import { TimerSet } from "../../base/platform/timer_set.ts";
-import {
-  type ClusterClaim,
-  decideClaim,
-  formatClaim,
-  isSettled,
-  isUnverified,
-  type NodeSituation,
-  parseClaim,
-} from "./cluster_claim.ts";
-import { type ClusterMember, isUpMember, type KeysAndLabel, type OwnClaim } from "./own_claim.ts";
+import { formatClaim, isYoung, nextClaim, type NodeSituation, parseClaim } from "./claim.ts";
+import type { OwnClaim } from "./own_claim.ts";
 
-/** After this running time an unverified claim is settled, and a cluster is no longer young. */
+/** After this running time a cluster is no longer young. */
 export const SETTLE_MS: number = 60 * 60_000;
 /** The interval at which the configured peers are polled, as long as the claim depends on them. */
 const POLL_MS = 5_000;
@@ -31,14 +20,13 @@ const POLL_MS = 5_000;
 const FOREIGN_LOG_MS = 15_000;
 const SHORT_ID_DIGITS = 8;
 
-/** Describes that a node has found itself in a different cluster from the one that its state belongs to. */
-export interface ClusterMove {
-  /** The id of the cluster that the state belongs to. */
-  readonly from: string;
-  /** The claim of the other cluster. Absent if none of its members publishes one. */
-  readonly to: ClusterClaim | undefined;
-  /** Members of the other cluster. */
-  readonly addresses: readonly Address[];
+/** Another member, as the identity sees it. */
+export interface ClusterMember {
+  readonly name: string;
+  readonly state: string;
+  readonly runsGossipcheck: boolean;
+  /** Its claim, as it publishes it. */
+  readonly cluster?: string;
 }
 
 /** The running node, as the identity needs it. */
@@ -59,8 +47,8 @@ export interface IdentityOptions {
   readonly own: OwnClaim;
   readonly node: IdentityNode;
   readonly replication: { readonly hasOperatorEntries: boolean };
-  /** Whether the node has left its cluster by `gcheck leave`. */
-  readonly hasRetired: () => boolean;
+  /** Called after the claim has changed. */
+  readonly onChange: () => void;
   readonly timers: Timers;
   readonly log: Log;
 }
@@ -70,7 +58,6 @@ export class ClusterIdentity {
   readonly #options: IdentityOptions;
   readonly #own: OwnClaim;
   readonly #timers: TimerSet;
-  readonly #moved = Promise.withResolvers<ClusterMove>();
   /** The ids of the other clusters that were logged. */
   readonly #logged = new Set<string | undefined>();
   #cancelWait = () => {};
@@ -80,8 +67,6 @@ export class ClusterIdentity {
 
   /** The setting `cluster-name`, which a reload replaces. */
   givenName: string | undefined;
-  /** Resolves if the state turns out to belong to another cluster. All members are excluded from then on. */
-  readonly moved: Promise<ClusterMove> = this.#moved.promise;
 
   constructor(options: IdentityOptions) {
     this.#options = options;
@@ -102,33 +87,23 @@ export class ClusterIdentity {
 
   /** Begins to compare the claims of the members. */
   start(): void {
-    if (isSettled(this.#own.stored)) this.#logId();
+    if (!isYoung(this.#own.stored)) this.#logId();
     this.#restartSettleTimer();
     this.#scheduleDecision();
   }
 
   /** To be called when a member has changed in any way. */
   memberChanged(name: string): void {
-    const member = this.#options.node.peers.peer(name);
-    this.#own.memberChanged(name, member);
     // A decision reads all members, so skip it for the many changes that cannot affect it.
-    const { claim = this.#own.stored } = parseClaim(member?.cluster);
-    const differs = formatClaim(claim) !== formatClaim(this.#own.stored);
+    const claim = parseClaim(this.#options.node.peers.peer(name)?.cluster) ?? this.#own.stored;
+    const differs = formatClaim(claim) !== this.#own.publishedClaim;
     const matters = differs && (claim.state !== "new" || this.#own.stored.state === "new");
-    if (matters || this.#hasWaited || isUnverified(this.#own.stored)) this.#scheduleDecision();
+    if (matters || this.#hasWaited) this.#scheduleDecision();
   }
 
   /** Call this when this node has received an entry that an operator wrote. */
   entryAdded(): void {
-    if (!isSettled(this.#own.stored)) this.#scheduleDecision();
-  }
-
-  /** To be called when the keys of this node have changed. */
-  keysChanged(keysAndLabel: KeysAndLabel): void {
-    const before = this.#own.stored;
-    this.#own.changeKeys(keysAndLabel, this.#options.node.peers.peers());
-    this.#publishChange(before);
-    this.#scheduleDecision();
+    if (isYoung(this.#own.stored)) this.#scheduleDecision();
   }
 
   /** Stops all further changes of the claim. */
@@ -148,46 +123,26 @@ export class ClusterIdentity {
   }
 
   #decide(): void {
-    const { node, replication, hasRetired } = this.#options;
-    const members = node.peers.peers().filter((each) => this.#own.hasCurrentClaim(each));
-    if (this.#own.isConfigured) return this.#logForeign(members);
+    const { node, replication, onChange } = this.#options;
+    const members = node.peers.peers().filter(isUpMember);
+    if (this.#own.configuredId !== undefined) return this.#logForeign(members);
     const before = this.#own.stored;
-    const { isMoved, claim } = decideClaim(
-      before,
-      members.map((each) => this.#own.readPeerClaim(each)),
-      {
-        hasEntries: replication.hasOperatorEntries,
-        hasRetired: hasRetired(),
-        reached: node.reachedPeers(),
-        hasWaited: this.#hasWaited,
-        wasAlone: before.former.length === 0,
-        formerSize: before.formerSize,
-      },
-    );
-    if (isMoved) {
-      const foreign = members.filter((each) => this.#own.excludes(each));
-      this.#own.markMoved();
-      this.close();
-      const addresses = foreign.map(({ address }) => address);
-      return this.#moved.resolve({ from: this.id, to: claim, addresses });
+    const claim = nextClaim(before, members.flatMap(({ cluster }) => parseClaim(cluster) ?? []), {
+      hasEntries: replication.hasOperatorEntries,
+      reached: node.reachedPeers(),
+      // A node without other members does not settle by time alone, because it may still be given peers.
+      isOld: this.#hasWaited && members.length > 0,
+    });
+    if (formatClaim(claim) === formatClaim(before)) {
+      if (claim.state === "new") this.#poll();
+      return this.#logForeign(members);
     }
-    if (formatClaim(claim) !== formatClaim(before)) {
-      this.#own.adopt(claim);
-      this.#publishChange(before);
-      return this.#scheduleDecision();
-    }
-    if (claim.state === "new" || isUnverified(claim)) this.#poll();
-    this.#logForeign(members);
-  }
-
-  #publishChange(before: ClusterClaim): void {
-    const next = this.#own.stored;
-    if (formatClaim(before) === formatClaim(next)) return;
-    this.#options.node.updateCluster(this.#own.publishedClaim);
+    this.#own.change(claim);
+    node.updateCluster(this.#own.publishedClaim);
+    onChange();
     this.#restartSettleTimer();
-    const hasSettled = isUnverified(before) && !isUnverified(next);
-    if (!hasSettled && (before.id === next.id || before.state === "new")) return;
-    this.#logId();
+    if (before.id !== claim.id && before.state !== "new") this.#logId();
+    this.#scheduleDecision();
   }
 
   #logId(): void {
@@ -198,7 +153,7 @@ export class ClusterIdentity {
   #restartSettleTimer(): void {
     this.#cancelWait();
     this.#hasWaited = false;
-    if (isSettled(this.#own.stored)) return;
+    if (!isYoung(this.#own.stored)) return;
     this.#cancelWait = this.#timers.after(SETTLE_MS, () => {
       this.#hasWaited = true;
       this.#scheduleDecision();
@@ -219,7 +174,7 @@ export class ClusterIdentity {
   }
 
   #logIfStillForeign({ name, cluster }: ClusterMember): void {
-    const theirs = parseClaim(cluster).claim?.id;
+    const theirs = parseClaim(cluster)?.id;
     if (this.#logged.has(theirs)) return;
     this.#logged.add(theirs);
     this.#timers.after(FOREIGN_LOG_MS, () => {
@@ -234,4 +189,8 @@ export class ClusterIdentity {
       this.#options.log.write("error", "cluster_foreign", message, fields);
     });
   }
+}
+
+function isUpMember({ state, runsGossipcheck }: ClusterMember): boolean {
+  return runsGossipcheck && (state === "alive" || state === "suspect");
 }

@@ -19,17 +19,19 @@ import {
   text,
   tryDecode,
 } from "../../base/msgpack_codec.ts";
-import type { Entry } from "../replication/entry.ts";
+import { ENTRY, type Entry } from "../replication/entry.ts";
 import type { ReplicatedMap } from "../replication/replicated_map.ts";
-import type { Replication } from "../replication/replication.ts";
+import { REPLICA_RECORDS, type Replication } from "../replication/replication.ts";
 import { isActive } from "../swim/members.ts";
 import type { Membership } from "../swim/membership.ts";
 import type { Member } from "../swim/types.ts";
+import { type OpenRecords, readRecord } from "../../base/platform/records.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
 import { TimerSet } from "../../base/platform/timer_set.ts";
 
 /** The collection that operators write. */
 export const FORGOTTEN = "forgotten";
+const RETURNED = "returned";
 /**
  * The number of newest entries that are kept for nodes that are down. The limit is a count and not an age,
  * because a wrong clock could expire all entries.
@@ -103,7 +105,7 @@ export class ForgottenMembers {
       isObsolete: (entry: Entry) =>
         (decodeValue(entry, codec)?.atMs ?? Infinity) < this.#oldestKeptMs(),
     });
-    this.#returned = replication.map(rules("returned", RETURN_RECORD));
+    this.#returned = replication.map(rules(RETURNED, RETURN_RECORD));
     this.#forgotten = replication.map({
       ...rules(FORGOTTEN, FORGET_RECORD),
       byOperators: true,
@@ -153,8 +155,7 @@ export class ForgottenMembers {
 
   /** Whether a member has asked to be forgotten, and has not returned. */
   hasRetired(name: string): boolean {
-    return this.isForgotten(name) &&
-      decodeValue(this.#forgotten.get(name), FORGET_RECORD)?.leaving === true;
+    return isRetirement(this.#forgotten.get(name), this.#returned.get(name));
   }
 
   /** Whether this node has asked to be forgotten since its start, and has not returned. */
@@ -184,9 +185,7 @@ export class ForgottenMembers {
 
   /** Whether an operator has forgotten a member, and it has not returned. */
   isForgotten(name: string): boolean {
-    const entry = this.#forgotten.get(name);
-    return entry !== undefined &&
-      entry.counter > (decodeValue(this.#returned.get(name), RETURN_RECORD)?.counter ?? 0);
+    return isInForce(this.#forgotten.get(name), this.#returned.get(name));
   }
 
   #apply(name: string): void {
@@ -246,6 +245,25 @@ export function explainNotForgettable(
 }
 
 /** Undefined if there is no entry, or its value is missing or malformed. */
+/** As `ForgottenMembers.hasRetired`, for a stored state whose maps are not open. Raises `StoreError`. */
+export function hasRetiredIn(records: OpenRecords, name: string): boolean {
+  const [forgotten, returned] = [FORGOTTEN, RETURNED].map((map) => {
+    const bytes = readRecord(records(REPLICA_RECORDS + map), name);
+    return bytes && tryDecode(ENTRY, bytes);
+  });
+  return isRetirement(forgotten, returned);
+}
+
+/** Whether there is an entry of `forgotten` that the member's return has not cancelled. */
+function isInForce(forgotten: Entry | undefined, returned: Entry | undefined): boolean {
+  return forgotten !== undefined &&
+    forgotten.counter > (decodeValue(returned, RETURN_RECORD)?.counter ?? 0);
+}
+
+function isRetirement(forgotten: Entry | undefined, returned: Entry | undefined): boolean {
+  return isInForce(forgotten, returned) && decodeValue(forgotten, FORGET_RECORD)?.leaving === true;
+}
+
 function decodeValue<T>(entry: Entry | undefined, codec: Codec<T>): T | undefined {
   return entry?.value && tryDecode(codec, entry.value);
 }

@@ -33,6 +33,8 @@ import {
 } from "./replicated_map.ts";
 import { within } from "../../base/platform/on_abort.ts";
 
+/** The entries of a map are stored in the collection of records with this prefix and the map's name. */
+export const REPLICA_RECORDS = "replica.";
 /** Time between two rounds of anti-entropy. Lower fills a gap sooner, and costs two packets a round. */
 export const SYNC_ROUND_MS = 10_000;
 /** The first pause before that, doubled until this node has caught up. */
@@ -169,7 +171,14 @@ export class Replication {
     const { self, records, log, distrust = () => undefined } = this.#options;
     const spread = (entry: Entry) => this.#push(entry, this.#peers());
     const guard = () => this.#guard;
-    const host = { self, log, spread, distrust, guard, records: records(`replica.${rules.name}`) };
+    const host = {
+      self,
+      log,
+      spread,
+      distrust,
+      guard,
+      records: records(REPLICA_RECORDS + rules.name),
+    };
     const map = new ReplicatedMap(rules, host);
     if (rules.byOperators) map.onChange(() => this.#options.onOperatorEntry?.());
     map.onChange((entry, isLocal) => isLocal && this.#noteFresh(entry));

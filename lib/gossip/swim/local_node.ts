@@ -38,12 +38,7 @@ export interface MembershipOptions {
    * (the delegate's `GetBroadcasts` in memberlist, but for one member). Default: there is none.
    */
   readonly notice?: (to: string, maxBytes: number) => Uint8Array | undefined;
-  /** The other members that a push/pull must not teach its peer now. Default: none. */
-  readonly withheldMembers?: () => WithheldMembers;
 }
-
-/** Some of the other members; `inactive` are those that have failed or left. */
-export type WithheldMembers = "all" | "inactive" | "none";
 
 /** One packet to send. */
 export interface Outgoing {

@@ -59,9 +59,7 @@ export class StateExchange {
    * The reply to a join includes failed and left members, so that the new node counts them too.
    */
   build(join: boolean, received: readonly PushPullNode[] = []): PushPull {
-    const { table, self, settings, options } = this.#node;
-    const withheld = options.withheldMembers?.();
-    if (withheld === "all") return this.#selfOnly(join);
+    const { table, self, settings } = this.#node;
     const sinceMs = this.#node.nowMs() - settings.gossipToTheDeadMs;
     // Members that failed or left long ago are not included, so that a push/pull does not grow with
     // every former member (hashicorp/consul issue 11970).
@@ -75,11 +73,6 @@ export class StateExchange {
     for (const record of table.unheard()) inactive.add(record);
     const isReplyToJoin = join && received.length > 0;
     if (isReplyToJoin) { for (const record of table.inactive()) inactive.add(record); }
-    // Only a reply teaches them. The other node knows those that it has listed itself.
-    if (withheld === "inactive" && received.length > 0) {
-      const listed = new Set(received.map(({ name }) => name));
-      for (const record of inactive) if (!listed.has(record.member.name)) inactive.delete(record);
-    }
     const nodes = [stateOf(self)];
     for (const record of table.active()) nodes.push(this.#presented(record));
     // Only with the longest names and tags do 20,000 members exceed what the other node reads.

@@ -7,7 +7,7 @@ import { NODE_PROTOCOL, VERSION } from "../../../lib/base/version.ts";
 import type { Peer } from "../../../lib/gossip/batches/types.ts";
 import { encodeMeta } from "../../../lib/gossip/swim/meta.ts";
 import type { PushPullNode } from "../../../lib/gossip/wire/messages.ts";
-import { fixedClaim, formatClaim } from "../../../lib/gossip/identity/cluster_claim.ts";
+import { fixedClaim, formatClaim } from "../../../lib/gossip/identity/claim.ts";
 import type { Address } from "../../../lib/base/platform/runtime.ts";
 import type { ScheduleInfo } from "../../../lib/model/views/schedule_model.ts";
 

@@ -13,8 +13,7 @@
 import { Client, type ClientOptions, type RequestSource } from "../../../lib/daemon/api/client.ts";
 import { ApiClient } from "../../../lib/daemon/api/api_client.ts";
 import type { Reply } from "../../../lib/daemon/api/protocol.ts";
-import type { Daemon } from "../../../lib/daemon/daemon.ts";
-import { Service } from "../../../lib/daemon/service.ts";
+import { Daemon } from "../../../lib/daemon/daemon.ts";
 import type { DaemonOptions, DaemonRuntime } from "../../../lib/daemon/settings.ts";
 import { HostError, UsageError } from "../../../lib/base/errors.ts";
 import { parseReceivers } from "../../../lib/monitoring/alerts/receiver_settings.ts";
@@ -224,7 +223,7 @@ export class WorldDaemon {
   readonly secretFiles = new Map<string, string>();
   /** The files of its `-secrets-dir`, by name. */
   readonly ownSecrets = new Map<string, string>();
-  #daemon: Service | undefined;
+  #daemon: Daemon | undefined;
   #answerHttp: ((request: Request) => Promise<Response>) | undefined;
   /** The state that it has left under an earlier name. */
   #abandoned: AbandonedState | undefined;
@@ -246,7 +245,7 @@ export class WorldDaemon {
   /** The running daemon, for its events and for what no client can see. */
   get daemon(): Daemon {
     if (this.#daemon === undefined) throw new Error(`${this.name} does not run`);
-    return this.#daemon.daemon;
+    return this.#daemon;
   }
 
   /** Why its last run held a repair. */
@@ -281,10 +280,9 @@ export class WorldDaemon {
   async start(options: Partial<DaemonOptions> = {}): Promise<void> {
     const settings = this.#settingsWith(options);
     const runtime = this.#runtime(this.host.start());
-    const onRestart = () => this.#watch(this.daemon, runtime.timers);
-    this.#daemon = await Service.start({ settings, runtime, onRestart });
+    this.#daemon = await Daemon.start({ settings, runtime });
     this.#daemon.finished.catch((error) => this.#world.fail(error));
-    onRestart();
+    this.#watch(this.#daemon, runtime.timers);
   }
 
   /** Applies its settings and its keyring file again, as SIGHUP does. */

@@ -6,7 +6,12 @@ import { dirname, join } from "@std/path";
 import { errorText, StoreError, UsageError } from "../../errors.ts";
 import { unexpandedPart } from "../../paths.ts";
 import { WRITES_DIRECTORY } from "../../platform/folders.ts";
-import type { NodeDirectories, NodeDirectory, OpenGraphStore } from "../../platform/runtime.ts";
+import type {
+  ClusterFile,
+  NodeDirectories,
+  NodeDirectory,
+  OpenGraphStore,
+} from "../../platform/runtime.ts";
 import { exists } from "./exists.ts";
 import { directoryFault, pathFault } from "./own_files.ts";
 import { writeWholeFile } from "./staged_file.ts";
@@ -20,6 +25,8 @@ const GRAPHS_DATABASE = "graphs.db";
 const DATABASE_FILES = /^state\.db/;
 /** File name of the node's identity. It is separate from the database, which a running node locks. */
 const IDENTITY = "identity.json";
+/** File name of the copy of the cluster's id, label and key fingerprints. */
+const CLUSTER = "cluster.json";
 /** Maximum size of an identity file. */
 const IDENTITY_MAX_BYTES = 64 * 1024;
 /**
@@ -91,6 +98,21 @@ export function openGraphStore(
     attempt(`${file} cannot be removed`, () => exists(file) && Deno.removeSync(file));
   }
   return openDatabase({ ...options, path, yieldsTo: join(directory, DATABASE) });
+}
+
+/** The cluster file of the node `name`. */
+export function openClusterFile(node: { root: string; name: string }): ClusterFile {
+  const path = join(nodeDirectory(node), CLUSTER);
+  return {
+    read: () => {
+      try {
+        return Deno.readTextFileSync(path);
+      } catch {
+        return undefined;
+      }
+    },
+    write: (text) => attempt(`${path} cannot be written`, () => writeWholeFile(path, text)),
+  };
 }
 
 function openDatabase(options: SqliteStoreOptions): SqliteStore {

@@ -50,10 +50,11 @@ Deno.test("SIGHUP applies tags, peers, policy and keys together or not at all", 
   }, WAIT);
 
   write(cluster, "one.key", NEW_KEY!);
+  assertStringIncludes(await reload(one), "shares no key with the previous one");
+  write(cluster, "one.key", JSON.stringify([NEW_KEY, OLD_KEY]));
   assertStringIncludes(await reload(one), "keys_changed");
   await two.waitFor("join", { name: "one", ...WAIT });
   assertEquals((await two.members()).get("one")?.tags, { role: "db" });
-  // It has moved to another cluster, and refuses batches until it has set its state aside.
   await eventually(() => cluster.check(cluster.writeStampCheck()), WAIT);
   assertEquals(cluster.stamps(), ["two"]);
 });
@@ -86,6 +87,24 @@ Deno.test("-check-config reads the files that the settings name", async () => {
   const { code, stderr } = await check();
   assertEquals(code, 2);
   assertStringIncludes(stderr, "signers does not exist");
+});
+
+Deno.test("-check-config refuses another key for the used state of a running daemon", async () => {
+  await using cluster = new TestCluster();
+  const settings = `name: one\nstate-dir: ${cluster.path("state")}\nkeyring-file: key\n`;
+  const config = write(cluster, "config.yaml", settings);
+  const check = () => runCommand(commandOf("gossipcheckd", [`-config=${config}`, "-check-config"]));
+  const one = await cluster.add("one", {
+    flags: [`-keyring-file=${write(cluster, "key", OLD_KEY!)}`],
+  });
+  await one.gcheck(["token", "create", "ci", "-role=view"]);
+  assertEquals((await check()).code, 0);
+  write(cluster, "key", NEW_KEY!);
+  const { code, stderr } = await check();
+  assertEquals(code, 2);
+  assertStringIncludes(await reload(one), "and no cluster-id is set");
+  write(cluster, "config.yaml", settings + /add '(.*?)'/.exec(stderr)![1]);
+  assertEquals((await check()).code, 0);
 });
 
 Deno.test("-check-config prints or counts all its warnings, also before an error", async () => {

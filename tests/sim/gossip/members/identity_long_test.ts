@@ -2,7 +2,6 @@
 import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { UsageError } from "../../../../lib/base/errors.ts";
 import { formatKeyringFile } from "../../../../lib/gossip/wire/keyring.ts";
-import { SETTLE_MS } from "../../../../lib/gossip/identity/cluster_identity.ts";
 import { encodeMessage } from "../../../../lib/base/msgpack_codec.ts";
 import { FORGET_RECORD, FORGOTTEN } from "../../../../lib/gossip/identity/forgotten.ts";
 import { DaemonWorld, repaired, WorldDaemon } from "../../simulator/daemons.ts";
@@ -82,16 +81,34 @@ Deno.test("members agree on the id of their cluster, and keep it", async () => {
   assertEquals(other.daemons[0].daemon.cluster.name, "staging");
 });
 
-type Move = (moved: WorldDaemon[], production: WorldDaemon[]) => Promise<unknown>;
+const REFUSED: Record<string, [(node: WorldDaemon) => Promise<unknown>, string]> = {
+  "a key": [(node) => configure(node, [NEW], []).start(), "shares no key"],
+  "a reloaded key": [(node) => configure(node, [NEW], []).reload(), "shares no key"],
+  "no key": [(node) => node.start({ keyringFile: undefined }), "shares no key"],
+  "a label": [(node) => node.start({ label: "eu" }), 'label has changed from "" to "eu"'],
+};
+
+for (const [what, [change, reason]] of Object.entries(REFUSED)) {
+  Deno.test(`without an id, a used state is refused with ${what} of its own`, async () => {
+    using world = new DaemonWorld({ seed: SEED });
+    const nodes = await cluster(world, "prod", PRODUCTION, 2);
+    const { id } = stateOf(nodes[0]);
+    const { message } = await assertRejects(() => change(nodes[1]), UsageError, reason);
+    assert(message.includes(`cluster-id: "${id}"`), message);
+    await configure(nodes[1], [PRODUCTION], [nodes[0]]).start();
+    await world.pass(5_000);
+    await assertWhole(nodes, "prod");
+  });
+}
+
+type Move = (node: WorldDaemon, clusterId: string, peers: WorldDaemon[]) => Promise<unknown>;
 const MOVES: Record<string, Move> = {
-  "calls its new peers": ([node], [seed]) => configure(node, [PRODUCTION], [seed]).start(),
-  "is called first": async ([node], [, member]) => {
-    await configure(node, [PRODUCTION], []).start();
-    await member.start({ peers: [node.peer] });
+  "gets the learned id of its new cluster": (node, clusterId, peers) =>
+    configure(node, [PRODUCTION], peers, { clusterId }).start(),
+  "loses its state directory": (node, _, peers) => {
+    node.wipe();
+    return configure(node, [PRODUCTION], peers).start();
   },
-  "has the state of 0.2.0": ([node], [seed]) =>
-    configure(asOfRelease(node), [PRODUCTION], [seed]).start(),
-  "is reloaded": ([node], [seed]) => configure(node, [PRODUCTION], [seed]).reload(),
 };
 
 for (const [how, move] of Object.entries(MOVES)) {
@@ -103,11 +120,10 @@ for (const [how, move] of Object.entries(MOVES)) {
     await seed.gcheck("tags set from=staging -nodes stag1");
     for (const each of [...production, node]) each.break("batch");
     await seed.gcheck("check -file c.json", { file: repaired("batch") });
-    await move([node], production);
-    await world.pass(1_000);
+    await move(node, id, [production[0]]);
     for (const each of [...production, node]) each.break("stag");
     await world.pass(25_000);
-    assertEquals([setAside(world.daemons), stateOf(node).id], [["stag1"], id]);
+    assertEquals(stateOf(node).id, id);
     assertEquals(world.repairs.map(({ node, check }) => [node, check]), [["stag1", "batch"]]);
     await assertWhole([...production, node], "prod");
     for (const each of [production[0], node]) {
@@ -117,48 +133,29 @@ for (const [how, move] of Object.entries(MOVES)) {
   });
 }
 
-Deno.test("machines that are moved together do not vouch for each other", async () => {
-  for (const prepare of [(node: WorldDaemon) => node, asOfRelease]) {
-    using world = new DaemonWorld({ seed: SEED });
-    const production = await cluster(world, "prod", PRODUCTION, 1);
-    const moved = await cluster(world, "stag", STAGING, 3);
-    world.partition(production);
-    for (const node of moved) await configure(prepare(node), [PRODUCTION], production).start();
-    await world.pass(10_000);
-    world.heal();
-    await world.pass(50_000);
-    assertEquals(setAside(world.daemons), ["stag0", "stag1", "stag2"]);
-    await assertWhole(world.daemons, "prod");
-  }
-});
-
-Deno.test("machines with the state of 0.2.0 are moved one by one", async () => {
+Deno.test("a member of a young cluster moves without an id, and leaves its batches behind", async () => {
   using world = new DaemonWorld({ seed: SEED });
-  const production = await cluster(world, "prod", PRODUCTION, 1);
-  for (const node of (await cluster(world, "stag", STAGING, 3)).map(asOfRelease)) {
-    await configure(node, [PRODUCTION], production).start();
-    await world.pass(10_000);
-  }
+  const [production] = await cluster(world, "prod", PRODUCTION, 1);
+  const node = configure(machine(world, "young"), [STAGING], []);
+  await node.start();
+  for (const each of world.daemons) each.break("batch");
+  await node.gcheck("check -file c.json", { file: repaired("batch") });
+  configure(node, [PRODUCTION], [production]);
+  await assertRejects(() => node.reload(), UsageError, "needs a restart");
+  await node.start();
+  await world.pass(25_000);
+  assertEquals(world.repairs.map(({ node }) => node), ["young"]);
   await assertWhole(world.daemons, "prod");
 });
 
-Deno.test("a cluster without schedules and tokens takes none from a moved machine", async () => {
+Deno.test("a machine with the state of 0.2.0 shares nothing with another cluster", async () => {
   using world = new DaemonWorld({ seed: SEED });
+  const production = await cluster(world, "prod", PRODUCTION, 1);
   const [node] = await cluster(world, "stag", STAGING, 1);
-  const production = configure(machine(world, "prod"), [PRODUCTION], []);
-  await production.start();
-  await configure(node, [PRODUCTION], [production]).start();
-  await world.pass(15_000);
-  assertEquals(world.daemons.map((each) => stateOf(each).schedules), [[], []]);
-});
-
-Deno.test("a moved machine that cannot reach its new peers runs no old repair", async () => {
-  using world = new DaemonWorld({ seed: SEED });
-  const [node] = await cluster(world, "stag", STAGING, 1);
-  await configure(node, [PRODUCTION], [machine(world, "prod")]).start();
-  node.break("stag");
-  await world.pass(11 * 60_000);
-  assertEquals(world.repairs, []);
+  await configure(asOfRelease(node), [PRODUCTION], production).start();
+  await world.pass(20_000);
+  assertEquals(world.daemons.map((each) => stateOf(each).schedules), [["prod"], ["stag"]]);
+  assert(world.daemons.every(({ logged }) => logged.some((l) => l.event === "cluster_foreign")));
 });
 
 Deno.test("a machine that has left its cluster begins a new one without state", async () => {
@@ -171,29 +168,13 @@ Deno.test("a machine that has left its cluster begins a new one without state", 
   assertEquals([setAside(world.daemons), stateOf(node).schedules], [["stag1"], []]);
 });
 
-Deno.test("two whole clusters that are given one key stay apart, and say so", async () => {
-  using world = new DaemonWorld({ seed: SEED });
-  const [production] = await cluster(world, "prod", PRODUCTION, 1);
-  const staging = await cluster(world, "stag", STAGING, 2);
-  for (const node of staging) await configure(node, [PRODUCTION], [staging[0]]).start();
-  await world.pass(5_000);
-  await production.start({ peers: [staging[0].peer] });
-  await world.pass(30_000);
-  assertEquals(world.daemons.map((each) => stateOf(each).schedules), [
-    ["prod"],
-    ["stag"],
-    ["stag"],
-  ]);
-  assert(world.daemons.every(({ logged }) => logged.some((l) => l.event === "cluster_foreign")));
-});
-
 Deno.test("state that was set aside comes back with -restore-cluster", async () => {
   using world = new DaemonWorld({ seed: SEED });
   const production = await cluster(world, "prod", PRODUCTION, 1);
   const [node] = await cluster(world, "stag", STAGING, 1);
   await node.gcheck("check -file c.json", { file: repaired("any") });
   const before = [stateOf(node), (await node.gcheck("-output json results")).stdout];
-  await configure(node, [PRODUCTION], production).start();
+  await configure(node, [PRODUCTION], production).start({ clusterId: stateOf(production[0]).id });
   await world.pass(10_000);
   configure(node, [STAGING], []);
   await assertRejects(
@@ -207,44 +188,47 @@ Deno.test("state that was set aside comes back with -restore-cluster", async () 
   }
 });
 
-type Change = (world: DaemonWorld, nodes: WorldDaemon[]) => Promise<unknown>;
+type Change = (world: DaemonWorld, nodes: WorldDaemon[], clusterId?: string) => Promise<unknown>;
 const inTurn =
-  (pauseMs: number, change: (node: WorldDaemon, seed: WorldDaemon) => unknown): Change =>
-  async (world, nodes) => {
+  (
+    pauseMs: number,
+    change: (node: WorldDaemon, seed: WorldDaemon, id?: string) => unknown,
+  ): Change =>
+  async (world, nodes, clusterId) => {
     for (const node of nodes.toReversed()) {
-      await change(node, nodes[0]);
+      await change(node, nodes[0], clusterId);
       await world.pass(pauseMs);
     }
   };
-const rekey = (node: WorldDaemon, seed: WorldDaemon) => configure(node, [NEW], [seed]).start();
+const rekey = (node: WorldDaemon, seed: WorldDaemon, clusterId?: string) =>
+  configure(node, [NEW], [seed], { clusterId }).start();
+const rotate = async (world: DaemonWorld, nodes: WorldDaemon[]) => {
+  for (const keys of [[PRODUCTION, NEW], [NEW, PRODUCTION], [NEW]]) {
+    for (const node of nodes) await configure(node, keys, [nodes[0]]).start();
+    await world.pass(1_000);
+  }
+};
 const addNew = async (world: DaemonWorld, key: Uint8Array) => {
   const added = ["new0", "new1"].map((name) => machine(world, name));
   for (const node of added) await configure(node, [key], world.daemons).start();
   await world.pass(3_000);
 };
 const CHANGES: Record<string, Change> = {
-  "a stolen key is replaced node by node": inTurn(20_000, rekey),
-  "a stolen key is replaced by reloads": inTurn(
-    200,
-    (node, seed) => configure(node, [NEW], [seed]).reload(),
-  ),
-  "the stolen seed is installed anew first": async (world, [seed, ...others]) => {
+  "a key is rotated without an id": rotate,
+  "a stolen key is replaced node by node, with the id": inTurn(20_000, rekey),
+  "the stolen seed is installed anew first": async (world, [seed, ...others], id) => {
     seed.wipe();
     await configure(seed, [NEW], []).start();
-    await inTurn(10_000, (node) => rekey(node, seed))(world, others);
+    await inTurn(10_000, (node) => rekey(node, seed, id))(world, others);
   },
-  "new nodes get the new key first": async (world, nodes) => {
-    await addNew(world, NEW);
-    await inTurn(10_000, rekey)(world, nodes);
-  },
-  "the label changes": inTurn(0, (node) => node.start({ label: "production" })),
-  "a node has missed a regular change of keys": async (world, [seed, other, late]) => {
+  "the label changes, with the id": inTurn(
+    0,
+    (node, _, clusterId) => node.start({ label: "production", clusterId }),
+  ),
+  "a node has missed a rotation, and gets the id": async (world, [seed, other, late], id) => {
     late.kill();
-    for (const keys of [[PRODUCTION, NEW], [NEW, PRODUCTION], [NEW]]) {
-      for (const node of [seed, other]) await configure(node, keys, [seed]).start();
-      await world.pass(1_000);
-    }
-    await rekey(late, seed);
+    await rotate(world, [seed, other]);
+    await rekey(late, seed, id);
   },
   "a fleet is upgraded at once, beside new nodes": async (world, nodes) => {
     nodes.forEach(asOfRelease);
@@ -262,7 +246,7 @@ for (const [what, change] of Object.entries(CHANGES)) {
     using world = new DaemonWorld({ seed: SEED });
     const nodes = await cluster(world, "prod", PRODUCTION, 3);
     const { id } = stateOf(nodes[0]);
-    await change(world, nodes);
+    await change(world, nodes, id);
     await world.pass(30_000);
     assertEquals(setAside(world.daemons), []);
     await assertWhole(world.daemons, "prod");
@@ -270,22 +254,15 @@ for (const [what, change] of Object.entries(CHANGES)) {
   });
 }
 
-Deno.test("members that are upgraded while they are cut off from each other become one cluster", async () => {
-  using world = new DaemonWorld({ seed: SEED });
-  const [seed, ...others] = (await cluster(world, "prod", PRODUCTION, 3)).map(asOfRelease);
-  seed.clockRate = 20;
-  await seed.start({ peers: [] });
-  await world.pass(SETTLE_MS / seed.clockRate + 1_000);
-  seed.kill();
-  for (const node of others) await node.start({ peers: others.map(({ peer }) => peer) });
-  await world.pass(5_000);
-  seed.clockRate = 1;
-  await seed.start();
-  await world.pass(10_000);
-  await assertWhole(world.daemons, "prod");
+Deno.test("a first key needs no id", async () => {
+  using world = await DaemonWorld.of(2, { seed: SEED });
+  await world.daemons[0].addSchedule();
+  const before = stateOf(world.daemons[0]);
+  await inTurn(2_000, rekey)(world, world.daemons);
+  assertEquals(world.daemons.map(stateOf), [before, before]);
 });
 
-Deno.test("encryption is turned on without any doubt about the cluster", async () => {
+Deno.test("encryption is turned on without an id", async () => {
   using world = await DaemonWorld.of(2, { seed: SEED });
   const [seed] = world.daemons;
   await seed.addSchedule();
@@ -297,5 +274,4 @@ Deno.test("encryption is turned on without any doubt about the cluster", async (
     );
   }
   assertEquals(world.daemons.map(stateOf), [before, before]);
-  assert(!world.daemons.some(({ logged }) => logged.some((l) => l.event === "cluster_in_doubt")));
 });
