@@ -8,6 +8,7 @@
  * member can decode.
  *
  * Besides `FEATURES`, these exist only for members and clients of 0.14.0. Delete them when `OLDEST_PEER` rises:
+ * - the comment and the duration that `makeDrainEnd` writes (`monitoring/silences/entry.ts`);
  * - the empty list `older` that a mark is written with (`operations/schedules/release_marks.ts`);
  * - the empty list `tooOld` of the replies `replaced_files` and `trusted_keys`.
  *
@@ -42,7 +43,10 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {} as const satisfies Record<string, Release>;
+export const FEATURES = {
+  /** Applies the end of a maintenance for some of its members, and so needs no copy for the others. */
+  memberEnds: "0.15.0",
+} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

@@ -13,7 +13,6 @@ import { DeploymentStore } from "../operations/deployments/store.ts";
 import { Drains } from "../operations/drains/drains.ts";
 import { Silences } from "../monitoring/silences/silences.ts";
 import { authorRecord } from "../model/views/author.ts";
-import { isDrainEnd, type SilenceInfo } from "../model/views/silence_model.ts";
 import { describeSilencedMembers } from "../model/views/text/silence_scopes.ts";
 import { silenceText, summarizeSilence } from "../model/views/text/silences.ts";
 import { isoSeconds } from "../model/views/text/times.ts";
@@ -92,28 +91,35 @@ function openSilences(
     self: common.members.asTarget,
     others: () => node.peers.peers(),
     onChange: () => events.publish({ type: "holds_changed" }),
-    onEdit(entry, silence, { change, part }) {
-      const { key: name, hash: id, writer: origin } = entry;
-      const { createdAtMs: atMs, author: user, comment, schedule, check } = silence;
+    onEdit(entry, silence) {
+      const { hash: id, writer: origin } = entry;
+      const { id: name, createdAtMs: atMs, author: user, comment, schedule, check } = silence;
+      const { kind, nodes, target: where, removed, endsDrain } = silence;
+      const change = removed ? "removed" : "added";
       // An older entry names the author only in its value.
       const inValue = { atMs, user: user || undefined, comment: comment || undefined };
       const author = entry.author ?? (change === "added" ? inValue : undefined);
       const { signer } = trust.judgeEntry(entry);
       // Use UTC, because this string is stored and read in other time zones.
-      const describe = (each: SilenceInfo) => silenceText({ ...each, comment: "" }, isoSeconds);
+      const detail = silenceText({ ...silence, comment: "" }, isoSeconds);
+      const by = { origin, signer, author: author && authorRecord(author) };
+      trust.silenceChanged({ change, silence: name, detail, ...by });
+      const changesNothing = removed
+        ? silence.isReplaced || nodes?.length === 0
+        : silence.replaces ?? endsDrain;
+      if (changesNothing) return;
       const edit = { name, change, id, origin, signer, author, schedule, check };
-      const { kind, nodes, target: where } = silence;
-      const targets = [{ nodes: part?.nodes, where: part?.target }];
-      const event = { type: "edited", kind: "silence", ...edit, targets } as const;
-      if (isDrainEnd(silence) && change === "removed") {
+      const event = {
+        type: "edited",
+        kind: "silence",
+        ...edit,
+        targets: [{ nodes, where }],
+      } as const;
+      if (endsDrain) {
         const subject = `ends the drain of ${describeSilencedMembers(silence)}`;
         events.publish({ ...event, detail: subject, silence: { kind: "drain_end", subject } });
-      } else if (part !== undefined && !isDrainEnd(silence)) {
-        events.publish({ ...event, detail: describe(part), silence: summarizeSilence(part) });
-      }
-      const by = { origin, signer, author: author && authorRecord(author) };
-      trust.silenceChanged({ change, silence: name, detail: describe(silence), ...by });
-      if (change !== "removed" || kind !== "maintenance") return;
+      } else events.publish({ ...event, detail, silence: summarizeSilence(silence) });
+      if (!removed || kind !== "maintenance") return;
       if (!matchesTarget({ nodes, where }, common.members.asTarget())) return;
       events.publish({ type: "maintenance_removed" });
     },

@@ -3,7 +3,7 @@
  * @module
  */
 
-/** The kinds of silences, and the one that only ends a drain. */
+/** The kinds of silences, and the end of a failed drain. */
 export const SILENCE_EDIT_KINDS = ["silence", "maintenance", "ack", "accept", "drain_end"] as const;
 
 /** A silence at the time of its edit. Times are Unix milliseconds. */

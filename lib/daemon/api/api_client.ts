@@ -59,6 +59,11 @@ export class ApiClient {
     return silencesIn(await this.replies({ type: "silences" }));
   }
 
+  /** The maintenances that some members have left. The `nodes` of each are the members that stay, if any. */
+  async narrowedSilences(): Promise<SilenceInfo[]> {
+    return silencesIn(await this.replies({ type: "silences", narrowed: true }));
+  }
+
   /** The last deployments; or the one with an id, and its details. */
   async deployments(id?: string): Promise<DeploymentRecord[]> {
     return ofType(await this.replies({ type: "deployments", id }), "deployment_record").map((it) =>

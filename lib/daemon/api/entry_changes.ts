@@ -6,7 +6,13 @@
  */
 import { encodeContent, type Entry, entryOf, nextContent } from "../../gossip/replication/entry.ts";
 import type { Author } from "../../model/sender.ts";
-import { chooseCollection, encodeRemoval, encodeSilence } from "../../monitoring/silences/entry.ts";
+import {
+  chooseCollection,
+  decodeSilence,
+  encodeRemoval,
+  encodeSilence,
+  type StoredSilence,
+} from "../../monitoring/silences/entry.ts";
 import {
   CONTROLS,
   type ControlStep,
@@ -77,12 +83,11 @@ export class EntryWriter {
     options: { readonly confirm?: boolean } = {},
   ): Promise<WrittenEntry> {
     const unsigned = nextEntry(current, { ...change, author: this.#author() });
-    const signature = await this.#signer?.sign(unsigned.content);
-    return await this.put(signature ? entryOf(unsigned.content, signature) : unsigned, options);
+    return await this.put(await this.#sign(unsigned), options);
   }
 
-  /** Adds a silence under a new id. Raises `UsageError` if it is too large. */
-  addSilence(silence: SilenceInfo): Promise<WrittenEntry> {
+  /** Adds a silence, or an end, under a new id. Raises `UsageError` if it is too large. */
+  addSilence(silence: SilenceInfo & Partial<StoredSilence>): Promise<WrittenEntry> {
     return this.#update(
       { collection: chooseCollection(silence), key: silence.id },
       () => encodeSilence(silence),
@@ -97,6 +102,36 @@ export class EntryWriter {
     );
   }
 
+  /**
+   * Makes a change of a silence that another client may make at the same time. `next` returns the new value, or
+   * undefined if the stored one needs no change; the result is then undefined too.
+   */
+  async settleSilence(
+    silence: SilenceInfo,
+    next: (stored: StoredSilence | undefined) => StoredSilence | undefined,
+  ): Promise<WrittenEntry | undefined> {
+    const change = { collection: chooseCollection(silence), key: silence.id };
+    const read = () => this.#api.entry(change.collection, change.key);
+    const findNext = ({ entry }: ReplyOf<"entry">) =>
+      next(entry?.value && decodeSilence(entry.value));
+    const current = await read();
+    const value = findNext(current);
+    if (value === undefined) return undefined;
+    const author = this.#author();
+    const own = await this.#sign(
+      nextEntry(current, { ...change, value: encodeSilence(value), author }),
+    );
+    try {
+      return await this.put(own);
+    } catch (error) {
+      const now = await read().catch(() => current);
+      // The daemon has this very version, whoever has sent it, but the receipts are still missing.
+      if (now.entry?.hash === own.hash) return await this.put(own);
+      if (findNext(now) !== undefined) throw error;
+      return undefined;
+    }
+  }
+
   /** Pauses, resumes or runs the schedule with a definition, at the Unix time `wallMs`. */
   controlSchedule(definition: Entry, step: ControlStep, wallMs: number): Promise<WrittenEntry> {
     return this.#update(
@@ -108,6 +143,11 @@ export class EntryWriter {
   /** Asks for a run of a schedule, with flags. */
   requestRun(key: string, request: RunRequest): Promise<WrittenEntry> {
     return this.#update({ collection: RUN_REQUESTS, key }, () => encodeRunRequest(request));
+  }
+
+  async #sign(unsigned: Entry): Promise<Entry> {
+    const signature = await this.#signer?.sign(unsigned.content);
+    return signature ? entryOf(unsigned.content, signature) : unsigned;
   }
 
   async #update(

@@ -84,7 +84,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly schedules: Pick<ScheduleView, "list">;
   readonly fleet: FleetView;
   readonly alerts: {
-    readonly silences: Pick<Silences, "list">;
+    readonly silences: Pick<Silences, "list" | "listNarrowed">;
     /** Sends a test to each receiver, or to the one with a name. */
     test(name?: string): Promise<ReceiverTest[]>;
     /** The parts of a schedule that no receiver matches. */
@@ -240,7 +240,7 @@ export class RequestHandler implements ClientService {
     availability: async (query) => {
       return { type: "availability", ...await this.#options.fleet.availability(query) };
     },
-    silences: () => [...this.#silences(), SETTLED],
+    silences: ({ narrowed }) => [...this.#silences(narrowed), SETTLED],
     notify_test: async ({ name }) => {
       const { alerts } = this.#options;
       const warnings = alerts.listWarnings?.();
@@ -453,8 +453,12 @@ export class RequestHandler implements ClientService {
     return nodes.length > 0 && nodes.every((node) => forgotten.includes(node));
   }
 
-  #silences(): ReplyOf<"silence">[] {
-    return this.#options.alerts.silences.list().map((silence) => ({ type: "silence", silence }));
+  #silences(narrowed = false): ReplyOf<"silence">[] {
+    const { silences } = this.#options.alerts;
+    return (narrowed ? silences.listNarrowed() : silences.list()).map((silence) => ({
+      type: "silence",
+      silence,
+    }));
   }
 
   #scheduleReplies(schedules: readonly ScheduleInfo[]): ReplyOf<"schedule">[] {

@@ -324,7 +324,11 @@ export const REQUESTS = {
   /** Lists the silences that have not ended, in the order of their ends. */
   silences: request({
     role: "view",
-    fields: {},
+    fields: {
+      /** Only the maintenances that some members have left, also those that all have left. Default false. */
+      narrowed: optional(boolean),
+    },
+    addedFields: { narrowed: "0.15.0" },
     replies: ["silence"],
     last: "settled",
   }),

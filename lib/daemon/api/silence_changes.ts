@@ -7,7 +7,6 @@ import { ACCEPT_MAX_MS, SILENCE_MAX_MS } from "../../base/limits.ts";
 import { isPattern } from "../../model/node_patterns.ts";
 import {
   decodeSilence,
-  divideNames,
   newSilenceId,
   periodAt,
   SILENCE_COLLECTIONS,
@@ -17,14 +16,12 @@ import { isTargeted } from "../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
   coversMember,
-  DRAIN_END,
   type Hold,
   type ListedScope,
   type SilenceChange,
   type SilenceInfo,
   type SilenceKind,
   type SilenceScope,
-  withEffect,
 } from "../../model/views/silence_model.ts";
 import {
   listPassingChecks,
@@ -38,6 +35,7 @@ import { describeSilencedMembers } from "../../model/views/text/silence_scopes.t
 import { isoTime } from "../../model/views/text/times.ts";
 import type { ApiClient } from "./api_client.ts";
 import type { EntryWriter } from "./entry_changes.ts";
+import { MaintenanceEnds } from "./maintenance_ends.ts";
 
 export { listWhollyAccepted, newSilenceId };
 
@@ -176,45 +174,13 @@ export class SilenceChanges {
     return { silence, change: "removed", receipts };
   }
 
-  /**
-   * Ends the maintenance of some members, by default of the daemon's own member. If a silence also covers
-   * other members, they first get a new silence with the same author, comment and end, or several if there are
-   * many members.
-   */
+  /** Ends the maintenance and the failed drain of some members, by default of the daemon's own member. */
   async endMaintenance(given: Pick<SilenceScope, "nodes" | "target">): Promise<SilenceChange[]> {
-    const { api, clock, warn } = this.#options;
+    const { api, warn } = this.#options;
     const members = await api.members();
     const scope = withMembers(orSelf(given, members), members);
-    const silences = withEffect(await api.silences(), "drain");
-    // A member ends the drain from a failed roll-out when a maintenance that names it is removed. So add one
-    // and remove it.
-    const drained = (await api.status()).members
-      .filter(({ name, drain }) => drain?.isChanging === false && coversMember(scope, name));
-    const ofDrains: SilenceInfo[] = [];
-    for (const nodes of divideNames(drained.map(({ name }) => name))) {
-      ofDrains.push((await this.add({ ...DRAIN_END, nodes })).silence);
-    }
-    const ending = [...silences, ...ofDrains].flatMap((silence) => {
-      const exact = silence.target ? [] : silence.nodes?.filter((name) => !isPattern(name)) ?? [];
-      const names = [...new Set([...exact, ...members.map(({ name }) => name)])]
-        .filter((name) => coversMember(silence, name));
-      const staying = names.filter((name) => !coversMember(scope, name));
-      const isMeant = staying.length < names.length ||
-        describeSilencedMembers(silence) === describeSilencedMembers(scope);
-      return isMeant ? [{ silence, staying }] : [];
-    });
-    const { id } = ending.find(({ silence }) => silence.windows)?.silence ?? {};
-    if (id) throw new UsageError(`this maintenance recurs: "gcheck silence remove ${id}" ends it`);
-    if (ending.length === 0) warn(`there is no maintenance of ${describeSilencedMembers(scope)}`);
-    const changes = [];
-    for (const { silence, staying } of ending) {
-      const { kind, author, comment, endsAtMs } = silence;
-      const times = { createdAtMs: Math.floor(clock.wallMs()), endsAtMs };
-      for (const nodes of divideNames(staying)) {
-        changes.push(await this.#write({ kind, nodes, author, comment, ...times }));
-      }
-      changes.push({ ...await this.remove(silence), endsDrain: ofDrains.includes(silence) });
-    }
+    const changes = await new MaintenanceEnds(this.#options, members).end(scope);
+    if (changes.length === 0) warn(`there is no maintenance of ${describeSilencedMembers(scope)}`);
     return changes;
   }
 
@@ -236,7 +202,7 @@ export class SilenceChanges {
   }
 
   async #write(
-    fields: Omit<SilenceInfo, "id" | "author"> & { readonly author?: string },
+    fields: Omit<SilenceInfo, "id" | "author">,
     id = newSilenceId(this.#options.random),
   ): Promise<SilenceChange> {
     const { writer, author } = this.#options;

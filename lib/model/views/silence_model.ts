@@ -151,10 +151,12 @@ export interface SilencesRecord {
 /** The changes that `gcheck maintenance end` has made. */
 export interface SilenceChangesRecord {
   /**
-   * The silences that were removed. If one of them also covered members that stay in maintenance, the list
-   * includes the new silences for those members.
+   * The maintenances that have ended. If one of them goes on for other members, its `nodes` are the members
+   * that have left it.
    */
   readonly silences: readonly SilenceChangeRecord[];
+  /** Only in the HTTP API: a warning if there was nothing to end. */
+  readonly warnings?: readonly string[];
 }
 
 /** A silence that was added or removed. */
@@ -170,8 +172,8 @@ export interface SilenceChange {
   readonly silence: SilenceInfo;
   readonly change: SilenceChangeRecord["change"];
   readonly receipts: readonly ReceiptRecord[];
-  /** Set if the silence was only there to end the drain of a failed roll-out on its members. */
-  readonly endsDrain?: boolean;
+  /** What has ended on its `nodes`, if not the whole silence: their part in it, or their failed drain. */
+  readonly ends?: "members" | "drain";
 }
 
 /** What may be silenced: a member itself, its runs of a schedule, or one check of them. */
@@ -200,15 +202,6 @@ export function covers(scope: ListedScope, subject: Silenced): boolean {
 export function coversMember({ nodes, target, matched = [] }: ListedScope, node: string): boolean {
   const names = target === undefined ? nodes : matched;
   return names === undefined || matchesNames(names, node);
-}
-
-/** The maintenance that is added and removed at once to end the drain of a failed roll-out. */
-export const DRAIN_END = { kind: "maintenance", for: 60_000, comment: "ends a drain" } as const;
-
-/** Whether a silence is a `DRAIN_END`, and so no maintenance that an operator has started. */
-export function isDrainEnd({ kind, comment, createdAtMs, endsAtMs }: Silence): boolean {
-  return kind === DRAIN_END.kind && comment === DRAIN_END.comment &&
-    endsAtMs - createdAtMs === DRAIN_END.for;
 }
 
 /** What a silence does while it is in effect. */

@@ -71,6 +71,8 @@ export const SILENCE_FIELDS: Fields<Silence> = {
 export const SILENCE_INFO_FIELDS: Fields<SilenceInfo> = {
   id: NAME,
   ...SILENCE_FIELDS,
+  // After some members have left a maintenance, this names all others.
+  nodes: optional(list(NAME)),
   matched: optional(list(NAME)),
   nextAtMs: optional(TIME),
   untilMs: optional(TIME),

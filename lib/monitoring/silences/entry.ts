@@ -12,6 +12,8 @@ import {
   decodeMessage,
   encodeMessage,
   row,
+  text,
+  trailing,
 } from "../../base/msgpack_codec.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
@@ -30,9 +32,41 @@ const SILENCE_MAX_BYTES = 16 * 1024;
 /** The bytes that a silence has for names, besides its other fields. */
 const NAMES_MAX_BYTES = 14 * 1024;
 
+const ID = text({ min: 8, max: 8 });
+
 /** The value of an entry. */
 export type StoredSilence = Decoded<typeof STORED>;
-const STORED = row({ removed: boolean, ...SILENCE_FIELDS });
+const STORED = row({
+  removed: boolean,
+  ...SILENCE_FIELDS,
+  /** With `removed`: this entry is no silence, but ends the maintenance with this id for its `nodes`. */
+  ends: trailing(ID),
+  /** With `removed`: this entry is no silence, but ends the drain of a failed roll-out on its `nodes`. */
+  endsDrain: trailing(boolean),
+  /** The id of the maintenance of which this is a copy, for members without the feature `memberEnds`. */
+  replaces: trailing(ID),
+  /** With `removed`: the removal ends it for no member, because each has left it or is in a copy. */
+  isReplaced: trailing(boolean),
+});
+
+/** Up to 0.14.0, only these values say that a removed maintenance ends a drain. */
+const DRAIN_END = { comment: "ends a drain", durationMs: 60_000 };
+
+/** The value of an entry that ends the failed drains of some members. */
+export function makeDrainEnd(
+  nodes: readonly string[],
+  author: string,
+  createdAtMs: number,
+): StoredSilence {
+  const { comment, durationMs } = DRAIN_END;
+  const times = { createdAtMs, endsAtMs: createdAtMs + durationMs };
+  return { kind: "maintenance", nodes, author, comment, ...times, removed: true, endsDrain: true };
+}
+
+function looksLikeDrainEnd({ kind, comment, createdAtMs, endsAtMs }: Silence): boolean {
+  return kind === "maintenance" && comment === DRAIN_END.comment &&
+    endsAtMs - createdAtMs === DRAIN_END.durationMs;
+}
 
 /** A new id: 8 hexadecimal digits. */
 export function newSilenceId(random: Pick<Random, "bytes">): string {
@@ -65,9 +99,10 @@ export function divideNames(names: readonly string[]): string[][] {
   return lists;
 }
 
-/** Encodes a new silence. Raises `UsageError` if it is too large. */
-export function encodeSilence(silence: Silence): Uint8Array {
-  const value = encodeMessage(STORED, { ...silence, removed: false });
+/** Encodes the value of an entry. Raises `UsageError` if it is too large. */
+export function encodeSilence(silence: Silence & Partial<StoredSilence>): Uint8Array {
+  const endsDrain = looksLikeDrainEnd(silence) ? false : undefined;
+  const value = encodeMessage(STORED, { removed: false, endsDrain, ...silence });
   if (value.length <= SILENCE_MAX_BYTES) return value;
   throw new UsageError(
     `the silence is ${value.length} bytes long; maximum ${SILENCE_MAX_BYTES}: use * in the names of nodes`,
@@ -76,7 +111,9 @@ export function encodeSilence(silence: Silence): Uint8Array {
 
 /** Decodes the value of an entry. Raises `WireError`. */
 export function decodeSilence(value: Uint8Array): StoredSilence {
-  return decodeMessage(value, { codec: STORED, what: "the silence", maxBytes: SILENCE_MAX_BYTES });
+  const options = { codec: STORED, what: "the silence", maxBytes: SILENCE_MAX_BYTES };
+  const silence = decodeMessage(value, options);
+  return looksLikeDrainEnd(silence) ? { endsDrain: true, ...silence } : silence;
 }
 
 /** The value that removes the silence with this value. Raises `WireError`. */

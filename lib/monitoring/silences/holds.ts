@@ -85,7 +85,10 @@ export interface SenderHoldsOptions {
 /** The holds that a sender of alerts passes to `findHold`. */
 export class SenderHolds {
   readonly #options: SenderHoldsOptions;
-  /** By id: the silences that have suppressed alerts, and when they last did. */
+  /**
+   * The silences that have suppressed alerts, and when they last did. The key has the id and the members, so
+   * that a maintenance also counts as ended for a member that has left it.
+   */
   readonly #silences = new Map<string, { readonly silence: SilenceInfo; readonly atMs: number }>();
   /** By member: when its drain last suppressed alerts. */
   readonly #drains = new Map<string, number>();
@@ -102,17 +105,19 @@ export class SenderHolds {
     const nowMs = clock.nowMs();
     const all = silences.list();
     const changing = new Set(drains.changing());
-    const holding = new Map(withEffect(all, "alerts").map((each) => [each.id, each]));
-    for (const [id, silence] of holding) this.#silences.set(id, { silence, atMs: nowMs });
+    const holding = new Map(
+      withEffect(all, "alerts").map((each) => [`${each.id} ${each.nodes}`, each]),
+    );
+    for (const [key, silence] of holding) this.#silences.set(key, { silence, atMs: nowMs });
     for (const name of changing) this.#drains.set(name, nowMs);
-    for (const [id, { atMs }] of this.#silences) {
-      if (nowMs - atMs > RECHECK_MS) this.#silences.delete(id);
+    for (const [key, { atMs }] of this.#silences) {
+      if (nowMs - atMs > RECHECK_MS) this.#silences.delete(key);
     }
     for (const [name, atMs] of this.#drains) {
       if (nowMs - atMs > RECHECK_MS) this.#drains.delete(name);
     }
-    const ended = this.#silences.values().map(({ silence }) => silence)
-      .filter(({ id }) => !holding.has(id));
+    const ended = this.#silences.entries().filter(([key]) => !holding.has(key))
+      .map(([, { silence }]) => silence);
     const nodes = [...this.#drains.keys()].filter((name) => !changing.has(name));
     const drain = { id: DRAIN_ID, nodes, createdAtMs: 0, endsAtMs: 0, author: "", comment: "" };
     const over: SilenceInfo[] = [...ended, ...nodes.length > 0 ? [drain] : []];

@@ -6,6 +6,7 @@
  *   back. The entry is dropped `KEPT_MS` later, so that the map does not fill up.
  * - A silence has an effect only while this node trusts its signature.
  * - A silence ends by its age (`ages.ts`), not by a wall clock. The exceptions are listed at `Silences`.
+ * - The members that have left a maintenance are in entries of their own (`member_ends.ts`).
  * - A daemon cannot sign, so it never rewrites a silence. It narrows acknowledgements in a separate map.
  * @module
  */
@@ -33,7 +34,7 @@ import {
 } from "./acks.ts";
 import { SilenceAges } from "./ages.ts";
 import { periodAt, readSilenceEntry, SILENCE_COLLECTIONS, type StoredSilence } from "./entry.ts";
-import { findEditedPart } from "./remainders.ts";
+import { listCovered, listEnded } from "./member_ends.ts";
 
 /** Maximum silences that have not ended. */
 export const SILENCES_MAX = 1_000;
@@ -57,12 +58,8 @@ export interface SilencesOptions extends Runtime {
   readonly others: () => readonly TargetedMember[];
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
-  /** Called with each new version of an entry. `part` is what has really started or ended, if anything. */
-  readonly onEdit: (
-    entry: Entry,
-    silence: SilenceInfo,
-    edit: { readonly change: "added" | "removed"; readonly part: SilenceInfo | undefined },
-  ) => void;
+  /** Called with each new version of an entry. The silence lacks the members that have left it before. */
+  readonly onEdit: (entry: Entry, silence: SilenceInfo & StoredSilence) => void;
   /** Called when a silence may have begun or ended, and at least every `ASK_MAX_MS` while one lasts. */
   readonly onChange: () => void;
 }
@@ -145,13 +142,20 @@ export class Silences {
 
   /** Lists the silences that have not ended, sorted by their end. Times are by this node's clock. */
   list(): SilenceInfo[] {
-    const { self, others } = this.#options;
-    return this.#listed(() => [self(), ...others()]);
+    return this.#listed(() => this.#members()).filter(hasMembers);
+  }
+
+  /** The maintenances that some members have left, also those that all have left. */
+  listNarrowed(): SilenceInfo[] {
+    const ends = this.#ends();
+    const narrowed = this.#counted()
+      .filter(({ entry, held }) => listEnded(entry.key, held.silence, ends).length > 0);
+    return this.#listed(() => this.#members(), narrowed);
   }
 
   /** The silences that have this effect now. Their `matched` can list only this node. */
   own(effect: Effect): SilenceInfo[] {
-    return withEffect(this.#listed(() => [this.#options.self()]), effect);
+    return withEffect(this.#listed(() => [this.#options.self()]).filter(hasMembers), effect);
   }
 
   /** Whether a silence has an effect now on this node, or on one of its checks. */
@@ -167,6 +171,7 @@ export class Silences {
   /** Whether this node was in a maintenance at a Unix time. One that an operator has ended does not count. */
   wasInMaintenance(wallMs: number): boolean {
     const self = this.#options.self();
+    const ends = this.#ends();
     return this.#maps.some((map) =>
       map.entries().some((entry) => {
         const held = this.#read(entry);
@@ -177,17 +182,17 @@ export class Silences {
         ) return false;
         const period = periodAt(held.silence, wallMs);
         return period !== undefined && period.nextAtMs === undefined &&
-          matchesTarget(held.target, self);
+          matchesTarget(held.target, self) &&
+          !listEnded(entry.key, held.silence, ends).includes(self.name);
       })
     );
   }
 
   /** The acknowledgements that have not ended, and have at least this age. */
   acks(minAgeMs = 0): SilenceInfo[] {
-    const { self, others } = this.#options;
     const acks = this.#counted()
       .filter(({ held, ageMs }) => held.silence.kind === "ack" && ageMs >= minAgeMs);
-    return this.#listed(() => [self(), ...others()], acks);
+    return this.#listed(() => this.#members(), acks);
   }
 
   /**
@@ -211,6 +216,9 @@ export class Silences {
 
   #listed(candidates: () => readonly TargetedMember[], counted = this.#counted()): SilenceInfo[] {
     const wallMs = Math.floor(this.#options.clock.wallMs());
+    const ends = counted.some(({ held }) => held.silence.kind === "maintenance")
+      ? this.#ends()
+      : new Map();
     return counted.flatMap(({ entry, map, held, leftMs, isExact }) => {
       const { removed: _, createdAtMs, endsAtMs, ...fields } = held.silence;
       const isByAge = (isExact || this.#asking.has(entry.key)) &&
@@ -224,44 +232,49 @@ export class Silences {
         createdAtMs: Math.max(0, createdAtMs + shiftMs),
         endsAtMs: endsAtMs + shiftMs,
       };
-      const matched = fields.target && {
-        matched: candidates().filter((each) => matchesTarget(held.target, each))
-          .map(({ name }) => name).sort(),
-      };
+      const members = findMembers(held, listEnded(entry.key, held.silence, ends), candidates);
       const value = fields.kind === "ack" ? this.#open.get(entry.key)?.value : undefined;
       const open = value && withSeverities(decodeOpenProblems(value), fields);
-      return [{ id: entry.key, ...fields, ...open, ...times, ...period, ...matched }];
+      return [{ id: entry.key, ...fields, ...open, ...times, ...period, ...members }];
     }).sort((a, b) => a.endsAtMs - b.endsAtMs);
   }
 
   #changed(entry: Entry, isLocal: boolean): void {
     const { key: id, writer: origin } = entry;
-    const { log, onEdit, onChange, self, others } = this.#options;
+    const { log, onEdit, onChange } = this.#options;
     const isNew = this.#ages.get(id) === undefined;
     if (isNew) this.#ages.learn({ id, ageMs: 0, isExact: isLocal });
     if (isNew && !isLocal) void this.#askWriter(entry);
     this.#scheduleAgeSync(ASK_FIRST_MS);
-    const { removed, ...silence } = (this.#read(entry) as Held).silence;
+    const held = this.#read(entry) as Held;
+    const { silence } = held;
     const { kind, hold, nodes, target, schedule, check, author, comment, endsAtMs } = silence;
-    const change = removed ? "removed" : "added";
-    log.write("info", `silence_${change}`, `silence ${id} was ${change}`, {
+    const [name, change] = [silence.ends ?? id, silence.removed ? "removed" : "added"];
+    log.write("info", `silence_${change}`, `silence ${name} was ${change}`, {
       ...{ kind, hold, nodes: nodes?.join(","), target, schedule, check },
       ...{ until: new Date(endsAtMs).toISOString(), author, comment, origin },
     });
-    const info = { id, ...silence, ...periodAt(silence, silence.createdAtMs) };
-    const stored = kind === "maintenance" ? this.#listTrusted() : [];
-    const members = () => [self(), ...others()];
-    onEdit(entry, info, { change, part: findEditedPart(info, change, { stored, members }) });
+    const ended = silence.removed && !silence.isReplaced
+      ? listEnded(id, silence, this.#ends())
+      : [];
+    const staying = ended.length > 0 && findMembers(held, ended, () => this.#members());
+    onEdit(entry, { id: name, ...silence, ...periodAt(silence, silence.createdAtMs), ...staying });
     onChange();
   }
 
-  #listTrusted(): StoredSilence[] {
-    return this.#maps.flatMap((map) =>
-      map.entries().flatMap((entry) => {
-        const held = this.#read(entry);
-        return typeof held !== "string" && map.trusts(entry) ? held.silence : [];
-      })
-    );
+  /** The ends for some members, by the id of their maintenance. Like a removal, an end outlasts its key. */
+  #ends(): Map<string | undefined, StoredSilence[]> {
+    const ends = this.#maps.flatMap((map) => map.entries()).flatMap((entry) => {
+      const held = this.#read(entry);
+      return typeof held !== "string" && held.silence.removed && held.silence.ends
+        ? held.silence
+        : [];
+    });
+    return Map.groupBy(ends, (end) => end.ends);
+  }
+
+  #members(): TargetedMember[] {
+    return [this.#options.self(), ...this.#options.others()];
   }
 
   #noteEnd({ key: id, value }: Entry): void {
@@ -337,6 +350,24 @@ export class Silences {
     this.#decoded.set(entry, held);
     return held;
   }
+}
+
+/** The members that a target matches; and the members that stay, if others have left. */
+function findMembers(
+  { silence, target }: Held,
+  ended: readonly string[],
+  candidates: () => readonly TargetedMember[],
+): Pick<SilenceInfo, "nodes" | "matched"> {
+  const matched = silence.target === undefined ? undefined : candidates()
+    .filter((each) => matchesTarget(target, each)).map(({ name }) => name).sort();
+  if (ended.length === 0) return matched ? { matched } : {};
+  const covered = new Set(listCovered({ ...silence, matched }, candidates()));
+  const nodes = [...covered.difference(new Set(ended))].sort();
+  return { nodes, ...(matched && { matched: nodes }) };
+}
+
+function hasMembers({ nodes, kind }: SilenceInfo): boolean {
+  return kind !== "maintenance" || nodes?.length !== 0;
 }
 
 function durationOf({ silence }: Held): number {

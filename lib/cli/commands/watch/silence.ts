@@ -291,9 +291,12 @@ function printChange(context: CommandContext, done: SilenceChange): number {
 }
 
 function changeText(done: SilenceChange, { clock }: CommandContext, options: TextOptions): string {
-  const { silence, change, receipts, endsDrain } = done;
-  if (endsDrain) {
-    const head = `drain of ${describeSilencedMembers(silence)} after a failed roll-out ended`;
+  const { silence, change, receipts, ends } = done;
+  if (ends !== undefined) {
+    const members = describeSilencedMembers(silence);
+    const head = ends === "drain"
+      ? `drain of ${members} after a failed roll-out ended`
+      : `maintenance ${silence.id} ended for ${members}`;
     return receiptsText(printable(head), receipts, options);
   }
   const { id, kind, hold, target, nextAtMs, windows } = silence;

@@ -77,8 +77,12 @@ export async function endMaintenance(
   body: Readonly<Record<string, unknown>>,
 ): Promise<SilenceChangesRecord> {
   const order = readSilence(body, { kind: "maintenance", known: ["nodes", "target", "comment"] });
-  const done = await changesOf(client, order.comment).endMaintenance(order);
-  return { silences: done.map(silenceChangeRecord) };
+  const warnings: string[] = [];
+  const done = await changesOf(client, order.comment, warnings).endMaintenance(order);
+  return {
+    silences: done.map(silenceChangeRecord),
+    warnings: warnings.length > 0 ? warnings : undefined,
+  };
 }
 
 function changesOf(

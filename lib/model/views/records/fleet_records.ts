@@ -200,7 +200,7 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
 
 /** A silence as it was when it was added or removed. */
 export interface SilenceEditRecord {
-  /** `drain_end` is the temporary silence that `gcheck maintenance end` uses to end a drain. */
+  /** `drain_end` is no silence: `gcheck maintenance end` has ended the drain of a failed roll-out. */
   readonly kind: "silence" | "maintenance" | "ack" | "accept" | "drain_end";
   /** A description of what the silence covers. */
   readonly subject: string;

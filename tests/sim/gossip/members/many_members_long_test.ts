@@ -241,9 +241,15 @@ Deno.test("the history of 10,000 members takes few calls, and has each failure",
   assertLess(calls, 120);
 });
 
-Deno.test("the maintenance of one of 10,000 members ends, and that of all others stays", async () => {
+Deno.test("the maintenance of one of 10,000 members of 0.14.0 ends, and that of all others stays", async () => {
   const time = new VirtualTime();
-  const members = numbered(SIZE, (index) => ({ name: `web-${index}.example.org`, tags: {} }));
+  const members = numbered(SIZE, (index) => ({
+    name: `web-${index}.example.org`,
+    tags: {},
+    self: index === 0,
+    runsGossipcheck: true,
+    version: "0.14.0",
+  }));
   const times = { createdAtMs: 0, endsAtMs: time.wallMs() + 60_000 };
   const all = {
     id: "00000000",
@@ -253,20 +259,24 @@ Deno.test("the maintenance of one of 10,000 members ends, and that of all others
     comment: "",
     ...times,
   };
-  const api = { members: () => members, silences: () => [all], status: () => ({ members: [] }) };
+  const api = {
+    members: () => members,
+    silences: () => [all],
+    status: () => ({ members: [] }),
+    entry: () => ({}),
+  };
   const staying: string[] = [];
   const writer = {
-    addSilence(silence: SilenceInfo) {
+    addSilence: () => ({ receipts: [] }),
+    settleSilence(silence: SilenceInfo) {
       assertEquals(silence.author, "bo");
-      staying.push(...decodeSilence(encodeSilence(silence)).nodes!);
-      return { receipts: [] };
+      if (silence.id !== all.id) staying.push(...decodeSilence(encodeSilence(silence)).nodes!);
     },
-    removeSilence: () => ({ receipts: [] }),
   };
   const options = { author: "ann", clock: time, random: new SeededRandom(1), warn() {} };
   const changes = new SilenceChanges({ ...options, api, writer });
   await changes.endMaintenance({ nodes: [members[0]!.name] });
-  assertEquals(staying, members.slice(1).map(({ name }) => name));
+  assertEquals(staying, members.slice(1).map(({ name }) => name).sort());
 });
 
 Deno.test("a delegate reads all pages of a member's history", async () => {

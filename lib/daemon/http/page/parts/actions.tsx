@@ -20,6 +20,8 @@ import { formatCommand } from "../model/commands.ts";
 /** The response to a change. For a replicated change, `members` says whether each member has received it. */
 interface Changed {
   readonly members?: readonly { node: string; state: string; reason?: string }[];
+  /** After the end of a maintenance: each change that it has made. */
+  readonly silences?: readonly Changed[];
   readonly warnings?: readonly string[];
 }
 
@@ -32,16 +34,22 @@ export async function send(
   path: string,
   write: Write & { done: string },
 ): Promise<void> {
-  const { members = [], warnings = [] } = await shell.connection.request<Changed>(path, write)
+  const changed = await shell.connection.request<Changed>(path, write)
     .catch((error) => {
       if (error.status !== 0) throw error;
       throw new ApiError(0, "the daemon did not answer: the change may or may not have been made");
     });
-  const lacking = members.filter(({ state }) => state !== "held");
+  const { silences: changes = [changed], warnings = [] } = changed;
+  if (changes.length === 0) {
+    return shell.notify(`Nothing was changed: ${warnings.join("; ")}.`, "problem");
+  }
+  const lacking = changes.flatMap(({ members = [] }) => members).filter(({ state }) =>
+    state !== "held"
+  );
   const notes = groupsOf(lacking, ({ state, reason }) => [state, reason]).map((same) => {
     const { state, reason } = same[0];
     const why = [state.replace("_", " "), reason].filter((part) => part).join(": ");
-    return `Not on ${listText(same.map(({ node }) => node))} (${why}).`;
+    return `Not on ${listText([...new Set(same.map(({ node }) => node))])} (${why}).`;
   });
   notes.push(...warnings.map((warning) => `But ${warning}.`));
   shell.notify([write.done, ...notes].join(" "), notes.length === 0 ? "done" : "problem");
