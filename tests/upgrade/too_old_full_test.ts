@@ -33,6 +33,10 @@ testRelease(
     }
     assertStringIncludes(await run(["status"], 4, CURRENT, "b"), "needs 0.14.0 or later: upgrade");
 
+    const copy = ["copy", fleet.path("cluster.key"), fleet.path("copied")];
+    assertStringIncludes(await run([...copy, "-nodes=*"], 2), `cannot copy a file to b: ${advice}`);
+    await run([...copy, "-nodes=a"]);
+
     const path = fleet.path("installed");
     const file = fleet.file("upgrade", {
       installed: { type: "file_exists", path, action: `touch ${path}`, detach: true },

@@ -1,7 +1,7 @@
 /**
- * `gcheck copy` of a single file. It is sent as a `command` check with a script of `copy_script.ts`, which
- * identifies it in a policy and in the audit log. The script is not run: a repair does the work, and reports
- * the result that the script would have had.
+ * `gcheck copy` of a single file. It is sent as a `command` check whose `script` names a digest of
+ * `copy_script.ts`, which identifies it in a policy and in the audit log. A repair does the work, and reports it
+ * as a command would.
  * @module
  */
 import { quote } from "../../base/quote.ts";
@@ -9,7 +9,7 @@ import { encodeUtf8 } from "../../base/utf8.ts";
 import type { Probed } from "../../model/check.ts";
 import type { CheckType, FieldValues, ProbeContext, ProbeOutcome } from "../check_type.ts";
 import { COMMAND_LINE, runCommand, statusText } from "../probes/command_line.ts";
-import { findCopyScript, UNCHANGED } from "./copy_script.ts";
+import { findCopyDigest } from "./copy_script.ts";
 import { INPUT } from "../probes/command_input.ts";
 import { OutputCapture } from "../probes/output_capture.ts";
 import { PRESENT, projectPlan } from "./projection.ts";
@@ -19,7 +19,7 @@ import { listChanges, type ManagedFile, noteWrite, planFile, probeFile } from ".
 
 const FIELDS = ["command", "script", "stdin", "output"];
 
-/** The arguments of a script: `[-FLAG[=VALUE]]… NAME DESTINATION`. */
+/** The arguments of a copy: `[-FLAG[=VALUE]]… NAME DESTINATION`. */
 interface CopyArguments extends ManagedFile {
   /** The name of the source, or `-` for stdin. */
   readonly name: string;
@@ -29,9 +29,9 @@ interface CopyArguments extends ManagedFile {
 /** Whether a `command` is what `gcheck copy` sends for one file. */
 export function isCopy({ fields }: Pick<Probed, "fields">): boolean {
   const { command, script, stdin } = fields;
-  return findCopyScript(script) !== undefined &&
-    Array.isArray(command) && command.length >= 3 && stdin !== undefined &&
-    Object.keys(fields).every((field) => FIELDS.includes(field));
+  return Array.isArray(command) && command.length >= 3 && stdin !== undefined &&
+    Object.keys(fields).every((field) => FIELDS.includes(field)) &&
+    findCopyDigest(script) !== undefined;
 }
 
 /** The traits in which a copy differs from `command`. Its check fails only until its repair has run. */
@@ -59,7 +59,7 @@ export const COPY_TRAITS: Pick<CheckType, "changesHost" | "probe" | "repair"> = 
   },
 };
 
-/** The outcome of a copy whose script would have ended with this status and output. */
+/** The outcome of a copy that has ended with this status and output. */
 function endCopy(
   { command }: FieldValues,
   { status, text }: { readonly status: number; readonly text: string },
@@ -84,7 +84,7 @@ async function compare(fields: FieldValues, context: ProbeContext): Promise<Prob
   const plan = { operations: planFile(wanted, seen) };
   const passed = (text: string) =>
     endCopy(fields, { status: 0, text: context.redactor?.output(text) ?? text });
-  if (plan.operations.length === 0) return passed(`${UNCHANGED}\n`);
+  if (plan.operations.length === 0) return passed("unchanged\n");
   await refuseUnreachablePath(path, context);
   await projectPlan(plan, context, { before: PRESENT, isDryRun });
   context.keepSeen?.(plan);

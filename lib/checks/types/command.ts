@@ -34,7 +34,7 @@ import { makeDetachedStart } from "../probes/detached_start.ts";
 import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
 import { hiddenValue, sameField, shownValue, withCompared } from "../fields/same.ts";
 import { isCopy } from "../repairs/copy.ts";
-import { findCopyScript } from "../repairs/copy_script.ts";
+import { findCopyDigest } from "../repairs/copy_script.ts";
 
 /** The definition of `command`. */
 export const COMMAND_TYPE: CheckType = defineCheckType({
@@ -225,10 +225,10 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
  * does, so their digests are included: `script:SHA256 stdin:SHA256 deploy.sh --now`.
  */
 function formatCommand(fields: FieldValues): string {
-  const { command = null, stdin } = fields;
-  const script = isCopy({ fields }) ? findCopyScript(fields.script) : fields.script;
+  const { command = null, script, stdin } = fields;
+  const ofCopy = isCopy({ fields }) ? findCopyDigest(script) : undefined;
   return [
-    ...(script === undefined ? [] : [`script:${sha256Of(SCRIPT.read(script))}`]),
+    ...(script === undefined ? [] : [`script:${ofCopy ?? sha256Of(SCRIPT.read(script))}`]),
     ...(stdin === undefined ? [] : [`stdin:${sha256Of(INPUT.read(stdin))}`]),
     COMMAND_LINE.read(command),
   ].join(" ");

@@ -12,7 +12,7 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { COPY_SCRIPT, LARGE_COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "../repairs/copy_script.ts";
+import { chooseCopyDigest } from "../repairs/copy_script.ts";
 import { ACCOUNT, FILE_MODE, LOCAL_PATH } from "../fields/file_kinds.ts";
 import { isObject } from "../../base/data_formats/json_values.ts";
 import { BOOLEAN, FILE_PATH, PATH } from "../fields/kinds.ts";
@@ -133,12 +133,12 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
 function nameAsCopy(fields: FieldValues): string[] | undefined {
   const content = fields.content === undefined ? undefined : INPUT.read(fields.content);
   if (content === undefined || "sha256" in content) return undefined;
-  const small = "validate" in fields ? VALIDATING_COPY_SCRIPT : COPY_SCRIPT;
-  const script = readArtifactName(fields.content) ? LARGE_COPY_SCRIPT : small;
+  const isLarge = readArtifactName(fields.content) !== undefined;
+  const digest = chooseCopyDigest({ isLarge, validates: "validate" in fields });
   const flags = ["mode", "owner", "group", "validate"].filter((name) => name in fields)
     .map((name) => `-${name}=${fields[name]}`);
   const secret = "validate" in fields && fields.secret ? ["-secret"] : [];
   if (fields.replace_link === true) flags.push("-replace-link");
   const words = [...flags, ...secret, "-", PATH.read(fields.path!)].map(quoteWord).join(" ");
-  return [`script:${sha256Of(script)} stdin:${sha256Of(content)} copy ${words}`];
+  return [`script:${digest} stdin:${sha256Of(content)} copy ${words}`];
 }

@@ -14,6 +14,8 @@
  */
 import { describeNames } from "../../model/views/name_list.ts";
 import { isTooOld, TOO_OLD } from "../../base/features.ts";
+import { isCopy } from "../../checks/repairs/copy.ts";
+import { matchesTarget } from "../../model/target.ts";
 import type { Caller } from "../../operations/security/tokens/caller.ts";
 import type { Tokens } from "../../operations/security/tokens/tokens.ts";
 import type { BatchId } from "../../model/id.ts";
@@ -391,8 +393,9 @@ export class RequestHandler implements ClientService {
     signal: AbortSignal,
     caller: Caller,
   ): AsyncGenerator<ReplyTo<"check">, void, undefined> {
-    const queued = request.rollout && await this.#describeQueuedTags(request.order);
-    if (queued) return yield { type: "error", code: "bad_request", message: queued };
+    const refusal = this.#refuseCopy(request.order) ??
+      (request.rollout && await this.#describeQueuedTags(request.order));
+    if (refusal) return yield { type: "error", code: "bad_request", message: refusal };
     const batch = this.#issuer.submit({ ...request, order: withSender(request.order, caller) });
     if ("code" in batch) {
       const refused = batch.code === "bad_request" ? this.#reviewTarget(request.order) : undefined;
@@ -418,6 +421,19 @@ export class RequestHandler implements ClientService {
     const sent = order.type === "unsigned" ? order : signedContent(order);
     if (sent?.target.where === undefined || !changesHost(readBody(sent.body))) return undefined;
     return await describeQueuedTags(sent.target, this.#options, this.#options.remote.calls);
+  }
+
+  /** A member that is too old would pass the copy of a file without writing it. */
+  #refuseCopy(order: Order): string | undefined {
+    const tooOld = this.#options.peers.peers().filter((it) => it.state !== "left" && isTooOld(it));
+    if (tooOld.length === 0) return undefined;
+    const sent = order.type === "unsigned" ? order : signedContent(order);
+    const body = sent && readBody(sent.body);
+    if (!body || !("checks" in body) || !body.checks.some(isCopy)) return undefined;
+    const names = tooOld.filter((it) => matchesTarget(sent.target, it)).map(({ name }) => name);
+    if (names.length === 0) return undefined;
+    const members = describeNames(names, { maxColumns: 60 });
+    return `cannot copy a file to ${members}: ${TOO_OLD}, or choose another target; nothing was sent`;
   }
 
   /** Such members get the batch, since it may upgrade them. But they may not understand it. */

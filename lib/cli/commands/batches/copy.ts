@@ -4,11 +4,7 @@
  * @module
  */
 import { COMMAND_LINE } from "../../../checks/probes/command_line.ts";
-import {
-  COPY_SCRIPT,
-  LARGE_COPY_SCRIPT,
-  VALIDATING_COPY_SCRIPT,
-} from "../../../checks/repairs/copy_script.ts";
+import { nameCopyScript } from "../../../checks/repairs/copy_script.ts";
 import { validateWarning } from "../../../checks/repairs/validation.ts";
 import { fillIn } from "../../../checks/variables/fill.ts";
 import { clientNames, NO_VARIABLES } from "../../../checks/variables/names.ts";
@@ -80,7 +76,7 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
   ];
   const { value: command, later } = fillIn(words, { names: NODE_NAMES, kind: COMMAND_LINE });
   const templates = later === undefined ? {} : { templates: ["command"] };
-  const script = validateCommand === undefined ? COPY_SCRIPT : VALIDATING_COPY_SCRIPT;
+  const script = nameCopyScript({ isLarge: !!listing, validates: validateCommand !== undefined });
   const isPrivate = ((mode === undefined ? newMode : parseInt(mode, 8)) & 0o004) === 0;
   if (settings.isTemplate && bytes) {
     const { hideTemplate, templateInput } = await import("./copy_template.ts");
@@ -89,7 +85,7 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
     const fields = { command, script, stdin };
     return await planCommand(context, { fields, ...templates }, input, isPrivate);
   }
-  const large = listing && { script: LARGE_COPY_SCRIPT, stdin: listing.name };
+  const large = listing && { stdin: listing.name };
   return await planCommand(
     context,
     { fields: { command, script, ...large }, ...templates },

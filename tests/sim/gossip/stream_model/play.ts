@@ -3,7 +3,7 @@
  * @module
  */
 import { ACTIONS_EXPIRE_DEFAULT_MS } from "../../../../lib/base/limits.ts";
-import { COPY_SCRIPT } from "../../../../lib/checks/repairs/copy_script.ts";
+import { nameCopyScript } from "../../../../lib/checks/repairs/copy_script.ts";
 import type { Reply, Request } from "../../../../lib/daemon/api/protocol.ts";
 import { formatKeyringFile } from "../../../../lib/gossip/wire/keyring.ts";
 import { encodeBody } from "../../../../lib/model/body.ts";
@@ -411,7 +411,7 @@ function makeChecks({ name, kind, takesMs, isCopy }: Job): Check[] {
     case "serial":
       return [{ ...failing, action: `work ${takesMs} ${name}`, serial: "all" }];
     case "path": {
-      const copy = { command: ["copy", "file", PATH], script: COPY_SCRIPT, stdin: name };
+      const copy = { command: ["copy", "file", PATH], script: nameCopyScript({}), stdin: name };
       if (isCopy) return [command({ ...copy, output: true })];
       const file = { type: "file_equals", path: PATH, content: name, mode: "0644", repair: true };
       const content = new TextEncoder().encode(JSON.stringify({ [name]: file }));
