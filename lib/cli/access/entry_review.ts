@@ -79,10 +79,11 @@ export function formatPart({ title, text }: ReviewedPart): string {
 
 /** The settings and the checks, under the names that a plan shows. */
 function formatDefinition(definition: Definition): string[] {
-  const { checks, restoration, secrets } = definition;
+  const { checks, restoration, secrets, overrides = [] } = definition;
   return [
     ...[...settingValues(definition)].map(([name, value]) => `${name}: ${value}`),
     ...secrets?.length ? formatField("secrets", toPlain(secrets)) : [],
+    ...overrides.flatMap(({ name, value }) => formatField(`-var ${name}`, value)),
     ...checks.flatMap((check) => formatCheck("check", check)),
     ...(restoration?.checks ?? []).flatMap((check) => formatCheck("restoring check", check)),
   ];

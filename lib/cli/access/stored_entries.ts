@@ -8,6 +8,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import { isLoopback } from "../../base/address.ts";
 import { UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { findLimitExcess } from "../../daemon/api/limited_entries.ts";
@@ -20,6 +21,7 @@ import {
   listUnlimited,
 } from "../../operations/security/allowed_signers.ts";
 import { readBatchSignature } from "../../operations/security/batch_signature.ts";
+import { listSigners } from "../../operations/security/key_survey.ts";
 import { verifySignature } from "../../operations/security/signing.ts";
 import type { ContextWith } from "../commands/context.ts";
 import { Interrupted } from "../commands/interrupted.ts";
@@ -29,7 +31,8 @@ import {
   COUNTERSIGNATURES,
   Countersignatures,
 } from "../../operations/security/countersignatures.ts";
-import { apiOf } from "../commands/daemon_replies.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
+import { apiOf, Forbidden } from "../commands/daemon_replies.ts";
 import { formatPart, listParts } from "./entry_review.ts";
 import { readTrustedKeysFile } from "./trusted_keys_file.ts";
 
@@ -66,13 +69,57 @@ export async function verifyStored(
     );
   }
   const { reviewedEntries: reviewed = new Map<string, Promise<void>>() } = context;
-  // The hash of an entry is too short to resist a search for a collision.
-  const id = createHash("sha256").update(entry.content).digest("hex");
+  const id = identifyEntry(entry);
   // One question at a time, and none after a refusal.
   const review = reviewed.get(id) ??
     Promise.all(reviewed.values()).then(() => reviewEntry(context, entry, asked));
   reviewed.set(id, review);
   await review;
+}
+
+/**
+ * Why a command must not sign what it makes of a stored entry; undefined if it may, or signs nothing. Unlike
+ * `verifyStored`, this also applies to a dry run and without `-trusted-keys`. The keys that the members trust then
+ * count only if the daemon is on this machine, which has the signing key anyway.
+ */
+export async function explainUnverified(
+  context: Context,
+  entry: Entry,
+  { collection, key }: Pick<AskedEntry, "collection" | "key">,
+  { members }: { readonly members: readonly MemberInfo[] },
+): Promise<string | undefined> {
+  const { signKeyFile, trustedKeysFile, server, servers = [server] } = context.settings;
+  if (signKeyFile === undefined) return undefined;
+  if (entry.collection !== collection || entry.key !== key) return "is another entry";
+  const review = context.reviewedEntries?.get(identifyEntry(entry));
+  if (review !== undefined) return await review.then(() => undefined);
+  const trusted = await readTrustedKeys(context);
+  if (explainDistrust(entry, trusted) === undefined) return undefined;
+  const isLocal = trustedKeysFile === undefined &&
+    servers.every(({ ssh, hostname }) =>
+      !ssh && (isLoopback(hostname) || hostname === "localhost")
+    );
+  if (isLocal && !members.some(({ requiresSignatures }) => requiresSignatures)) return undefined;
+  if (isLocal) trusted.push(...await askTrustedKeys(context));
+  const distrust = explainDistrust(entry, trusted);
+  return distrust && await isCountersigned(context, entry, listUnlimited(trusted))
+    ? undefined
+    : distrust;
+}
+
+/** The keys that the members trust; none for a token that may not ask. */
+async function askTrustedKeys(context: Context): Promise<AllowedSigner[]> {
+  try {
+    return (await apiOf(context).ask({ type: "trusted_keys" })).groups.flatMap(listSigners);
+  } catch (error) {
+    if (error instanceof Forbidden) return [];
+    throw error;
+  }
+}
+
+/** The hash of an entry is too short to resist a search for a collision. */
+function identifyEntry({ content }: Entry): string {
+  return createHash("sha256").update(content).digest("hex");
 }
 
 async function reviewEntry(context: Context, entry: Entry, asked: AskedEntry): Promise<void> {

@@ -2,10 +2,9 @@
  * `apply`, `plan` and `deploy` on several clusters.
  * @module
  */
-import { invalidChecks } from "../commands/check_file.ts";
 import type { ContextOf } from "../commands/context.ts";
 import { isStaged } from "../commands/schedules/apply.ts";
-import { readFleet, readSource } from "../commands/schedules/fleet_reader.ts";
+import { listFleet, readSource } from "../commands/schedules/fleet_reader.ts";
 import type { ChangePlanner } from "../commands/planned_change.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { listSites } from "./each_cluster.ts";
@@ -23,13 +22,12 @@ export async function applyToClusters(
     shown.add(text);
   };
   const once = deriveContext(context, { printError });
-  const wanted = await readFleet(once, argument, await readSource(context, argument));
-  if (wanted === undefined) return invalidChecks(context);
+  const listing = await listFleet(once, argument, await readSource(context, argument));
   const parts = await changeWithOutputs(once, {
     sites: listSites(context),
     planner,
     // Only a failure stops the later clusters. A member that is down just gets the change when it returns.
-    stopsAt: isStaged(context, wanted) ? ({ verdict }) => verdict === "fail" : undefined,
+    stopsAt: isStaged(context, listing) ? ({ verdict }) => verdict === "fail" : undefined,
   }, indentBelow);
   return printWithVerdict(context, parts);
 }

@@ -53,10 +53,10 @@ const SELECTING = {
     field: "prunes",
     brief: "remove schedules that are not in the file",
     on: true,
-    meaning: "Also remove the schedules that are not in the fleet file. If the file has a " +
-      "`secrets` section, also remove the secrets that are missing from that section. This " +
-      "applies only to secrets that came from a fleet file. Secrets that you set with `gcheck " +
-      "secret set` stay. If the file has a `name`, only what came from that name is removed.",
+    meaning: "Also remove the schedules that this fleet file has deployed, and no longer lists. " +
+      "If the file has a `secrets` section, the same applies to its secrets. Secrets that you " +
+      "set with `gcheck secret set` stay. A file without a `name` is refused if it cannot tell " +
+      "its own schedules from those of another fleet file.",
   },
 } as const;
 
@@ -139,8 +139,8 @@ const ROLLING = {
 
 const ABOUT_FILE = "FILE is a fleet file or a role. A role becomes one schedule, which is named " +
   "after the file. If that schedule already exists, it keeps its current settings, such as its " +
-  "interval, and the flags that you give override them. Variables are not kept, so give -var and " +
-  "-vars again each time. If the schedule is new and gcheck is not running on a terminal, as in " +
+  "interval, and the flags that you give override them. It also keeps the values of -var, but " +
+  "give -vars again each time. If the schedule is new and gcheck is not running on a terminal, as in " +
   "a script, you must select the members with -target or -nodes. With a fleet file, -var " +
   "overrides that variable in each schedule that uses it.";
 
@@ -178,7 +178,7 @@ export const DEPLOY_COMMANDS = {
       ...FORCING,
       ...SELECTING,
       ...ROLE_FLAGS,
-      ...shared("sign", "v"),
+      ...shared("unset-var", "sign", "trusted-keys", "v"),
       ...ASKING,
     },
   }),
@@ -223,7 +223,7 @@ export const DEPLOY_COMMANDS = {
       },
       ...SELECTING,
       ...ROLE_FLAGS,
-      ...shared("comment", "sign", "trusted-keys", "v"),
+      ...shared("unset-var", "comment", "sign", "trusted-keys", "v"),
       ...ASKING,
     },
   }),

@@ -283,6 +283,7 @@ export const SCHEDULE_COMMANDS = {
         ...OF_SCHEDULE,
         flags: {
           ...READING,
+          ...shared("unset-var"),
           ...SCHEDULE_FLAGS,
           ...JUDGING,
           ...RESET,
@@ -352,10 +353,10 @@ export const SCHEDULE_COMMANDS = {
         field: "prunes",
         brief: "remove schedules that are not in the file",
         on: true,
-        meaning: "Also remove the schedules that are not in the fleet file. If the file has a " +
-          "`secrets` section, also remove the secrets that are missing from that section. This " +
-          "applies only to secrets that came from a fleet file. Secrets that you set with " +
-          "`gcheck secret set` stay.",
+        meaning: "Also remove the schedules that this fleet file has deployed, and no longer " +
+          "lists. If the file has a `secrets` section, the same applies to its secrets. Secrets " +
+          "that you set with `gcheck secret set` stay. A file without a `name` is refused if it " +
+          "cannot tell its own schedules from those of another fleet file.",
       },
       ...STAGES,
       ...JUDGING,
@@ -376,7 +377,7 @@ export const SCHEDULE_COMMANDS = {
       },
       ...FORCING,
       ...REPLACING,
-      ...shared("v"),
+      ...shared("var", "unset-var", "v"),
       ...ASKING,
     },
     validate(line) {

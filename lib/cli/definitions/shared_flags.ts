@@ -114,6 +114,19 @@ export const SHARED_FLAGS = {
     meaning: "Set a variable, which files can use as `{{vars.NAME}}`. This flag overrides a " +
       "variable of the same name from -vars.",
   },
+  "unset-var": {
+    field: "unsetVariables",
+    brief: "end the value of an earlier -var",
+    value: {
+      placeholder: "NAME",
+      parse: (text: string): readonly string[] => [text],
+      join: (lists: readonly (readonly string[])[]): readonly string[] => lists.flat(),
+    },
+    unset: "none",
+    meaning: "Remove the value that a schedule keeps from an earlier -var, so that the file's " +
+      "own value applies again. Without this flag, it stays until another -var replaces it, or " +
+      "the file's own value changes.",
+  },
   vars: {
     field: "variableFiles",
     brief: "read variables from a file",

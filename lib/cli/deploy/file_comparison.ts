@@ -23,18 +23,19 @@ import { apiOf } from "../commands/daemon_replies.ts";
 import { requireRoom } from "../commands/schedules/schedule_size.ts";
 import { withStage } from "../commands/schedules/schedule_rollout.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
-import { requireSharers, selectPart } from "./part_of_file.ts";
+import { requireSharers } from "./part_of_file.ts";
 import type { Author } from "../../model/sender.ts";
 import { findStep } from "../../operations/deployments/lineage.ts";
 import { isDeployed } from "../../operations/deployments/record.ts";
 import { digestVersion } from "../../operations/schedules/version_digest.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
+import { refreshSchedule } from "../commands/schedules/schedule_reader.ts";
 import { describeOtherOrigins } from "../commands/schedules/origins.ts";
 import { compareVariables, type PlannedVariables } from "./changed_variables.ts";
 
 /** A file, compared with the definitions of a cluster. */
 export interface FileComparison
-  extends Pick<FleetChange, "secrets" | "signer" | "unlisted" | "mistakes"> {
+  extends Pick<FleetChange, "secrets" | "signer" | "unlisted" | "untouched" | "mistakes"> {
   /** In the order in which they are sent. */
   readonly edits: readonly ScheduleEdit[];
   readonly file: FleetFile;
@@ -52,8 +53,7 @@ export interface FileComparison
  */
 export async function compareFile(context: CommandContext): Promise<FileComparison | undefined> {
   const read = await readWanted(context);
-  return read &&
-    await compareInput(context, { ...read, file: selectPart(read.file, context.settings) });
+  return read && await compareInput(context, read);
 }
 
 /** Compares a file that was read before with the cluster as it is now. Raises `UsageError`. */
@@ -62,7 +62,10 @@ export async function compareAgain(
   { file }: Pick<FileComparison, "file">,
 ): Promise<FileComparison> {
   const names = file.wanted.map(({ draft }) => draft.name);
-  return await compareInput(context, { file, ...await readState(context, names) });
+  const state = await readState(context, names);
+  const wanted = [];
+  for (const each of file.wanted) wanted.push(await refreshSchedule(each, state.cluster));
+  return await compareInput(context, { file: { ...file, wanted }, ...state });
 }
 
 /** Compares schedules with the cluster. Raises `UsageError`. */
@@ -70,20 +73,15 @@ export async function compareInput(
   context: CommandContext,
   { file, cluster, caller, silences }: DeployInput,
 ): Promise<FileComparison> {
-  const { steps, secrets, signer, unlisted, mistakes } = await compareFleet(
-    context,
-    file,
-    cluster,
-    {
-      isDeployed: true,
-    },
-  );
-  requireSharers(file, secrets?.planned ?? []);
+  const compared = await compareFleet(context, file, cluster, { isDeployed: true });
+  const { secrets, signer, unlisted, untouched, mistakes } = compared;
+  const steps = compared.steps.filter(({ name }) => !untouched.includes(name));
+  await requireSharers(context, file, { secrets: secrets?.planned ?? [], cluster });
   const drafts = new Map(file.wanted.map(({ draft }) => [draft.name, draft]));
   const access = caller.role === "admin" || caller.role === "check" ? caller.role : "view";
   const plans = access === "admin" ? steps.map(({ plan }) => plan) : [];
   return {
-    ...{ file, secrets, signer, unlisted, mistakes, caller },
+    ...{ file, secrets, signer, unlisted, untouched, mistakes, caller },
     restoredAuthors: await findRestoredAuthors(context, plans),
     variables: await compareVariables(context, file, plans),
     edits: steps.map(({ name, plan, recordOrigin }, index) => ({

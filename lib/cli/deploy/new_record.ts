@@ -211,9 +211,11 @@ function makeStep(plan: Plan, { secrets, file, variables }: FileComparison): Dep
 }
 
 function listSiblings(
-  { file: { wanted, omitted, rollback }, facts }: FileComparison,
+  { file: { wanted, omitted, rollback }, untouched, facts }: FileComparison,
 ): string[] | undefined {
-  if (rollback === undefined) return omitted?.map(({ draft }) => draft.name);
+  if (rollback === undefined) {
+    return untouched.length > 0 ? [...omitted ?? [], ...untouched] : omitted && [...omitted];
+  }
   const paths = wanted.map(({ draft }) => findRecordedOrigin(facts, draft.name)?.path);
   return facts.schedules.filter(({ origin }) => origin && paths.includes(origin.path)).map((it) =>
     it.name

@@ -27,7 +27,10 @@ import { describeWatch, planWatch } from "./watch_times.ts";
 import { timeText } from "../../model/views/text/times.ts";
 import { foldLines, splitDifference } from "./script_lines.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
-import { describeVariableChange } from "../../model/views/variable_changes.ts";
+import {
+  describeKeptVariable,
+  describeVariableChange,
+} from "../../model/views/variable_changes.ts";
 import type { Author } from "../../model/sender.ts";
 import type { SecretChange } from "../commands/secrets/secret_plan.ts";
 
@@ -59,12 +62,17 @@ type PlanTextOptions = TextOptions & { readonly authors: FileComparison["restore
 
 /** The record of a plan. */
 export function planRecord(
-  { facts, secrets, unlisted, variables }: FileComparison,
+  { facts, file, secrets, unlisted, variables }: FileComparison,
   previews: readonly SchedulePreview[],
 ): PlanRecord {
-  const schedules = previews.map((preview) =>
-    scheduleRecord(preview, facts.members, variables.get(preview.plan.name)?.changes)
-  );
+  const schedules = previews.map((preview) => {
+    const { name } = preview.plan;
+    const { kept = [] } = file.wanted.find(({ draft }) => draft.name === name) ?? {};
+    return {
+      ...scheduleRecord(preview, facts.members, variables.get(name)?.changes),
+      ...kept.length > 0 && { kept_variables: kept },
+    };
+  });
   const isIdle = ({ change, steps }: PlannedScheduleRecord) =>
     change === "unchanged" && !steps.some((step) => isChange(step) || step.kind === "impossible");
   return {
@@ -136,6 +144,9 @@ export function planText(
     ...unlisted.length > 0
       ? [`not in the file, and kept without -prune: ${unlisted.join(", ")}`]
       : [],
+    ...compared.untouched.length > 0
+      ? [`unchanged, and outside the limit of the key: ${compared.untouched.join(", ")}`]
+      : [],
     ...isAsked ? [] : [
       `only the definitions were compared: a token with ${compared.caller.role} permissions cannot ask ` +
       "the members",
@@ -181,7 +192,8 @@ function schedulesText(
 /** Whether all that a plan says of a schedule is that some of its members are down. */
 function onlyLacksMembers(record: PlannedScheduleRecord): boolean {
   const { change, state, steps, silenced, left_behind: left, unreached } = record;
-  const hasNews = state !== undefined || steps.length + silenced.length + left.length > 0;
+  const hasNews = state !== undefined || record.kept_variables !== undefined ||
+    steps.length + silenced.length + left.length > 0;
   return change === "unchanged" && !hasNews && unreached.length > 0;
 }
 
@@ -274,6 +286,7 @@ function scheduleText(
   const { draft } = preview;
   const names = (nodes: readonly string[]) => listNames(nodes, options);
   const notes = [
+    ...(record.kept_variables ?? []).map(describeKeptVariable),
     ...record.left_behind.map(({ subject, check, nodes }) =>
       `left behind, unmanaged${nodes ? ` on ${names(nodes)}` : ""}: ${subject} (check ${check})`
     ),

@@ -164,7 +164,7 @@ async function dryRunSchedule(
   { plan, draft, hasStages, placeholders, adopted }: ScheduleEdit,
   { members, silences, secrets, signer, access, schedules }: PreviewFacts,
 ): Promise<MemberDryRun[]> {
-  if (draft === undefined || !hasStages || access === "view") return [];
+  if (draft === undefined || !hasStages || access === "view" || draft.uncompared) return [];
   const { name: schedule, target } = draft;
   const restoration = plan.next.present === plan.versions.present ? undefined : draft.restoration;
   const isAdmin = access === "admin";
@@ -307,7 +307,9 @@ function summarize(
   const { plan: { name: schedule, versions: { present } }, draft, hasStages } = edit;
   const targeted = listTargeted(members, draft?.target);
   const select = (matches: (member: MemberInfo) => boolean) =>
-    access === "view" ? [] : sortNames(targeted.filter(matches).map(({ name }) => name));
+    access === "view" || draft?.uncompared
+      ? []
+      : sortNames(targeted.filter(matches).map(({ name }) => name));
   const blocked = new Set(
     found.steps.filter(({ kind, isAccepted }) => kind === "silenced" && !isAccepted).map((it) =>
       it.node

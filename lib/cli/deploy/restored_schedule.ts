@@ -15,7 +15,7 @@ import { rolloutOptions } from "../flag_values.ts";
 import { warn } from "../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../commands/context.ts";
 import { deriveContext } from "../commands/derived_context.ts";
-import type { Wanted } from "../commands/schedules/fleet_reader.ts";
+import type { Wanted } from "../commands/schedules/schedule_reader.ts";
 import { type ClusterFacts, readStored, type Stored } from "../commands/schedules/schedule_plan.ts";
 import { chooseVoters, warnOfChangedSecrets } from "../commands/schedules/schedule_rollback.ts";
 import { printProgress } from "./deploy_output.ts";

@@ -5,6 +5,7 @@
 import { basename } from "@std/path";
 import type { Caller } from "../../operations/security/tokens/caller.ts";
 import { UsageError } from "../../base/errors.ts";
+import { quote } from "../../base/quote.ts";
 import { shownPath } from "../../base/paths.ts";
 import { nameProblem } from "../../model/schedule_codec.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
@@ -19,7 +20,8 @@ import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { readIfFleet } from "../commands/fleet_source.ts";
-import { type FleetFile, readFleetFile, readSchedule } from "../commands/schedules/fleet_reader.ts";
+import { type FleetFile, listFleet, readFleetFile } from "../commands/schedules/fleet_reader.ts";
+import { checkUnsetNames, readSchedule } from "../commands/schedules/schedule_reader.ts";
 import { type ClusterFacts, readCluster, readStored } from "../commands/schedules/schedule_plan.ts";
 import { hasTarget, keepOmitted } from "../commands/schedules/kept_settings.ts";
 import { locateFile } from "../commands/schedules/origins.ts";
@@ -51,9 +53,10 @@ export async function readWanted(
         `flag -${flag} is for a role, and ${shownPath(path)} is a fleet file: set it in that file`,
       );
     }
-    const file = await readFleetFile(context, source);
-    const names = file?.wanted.map(({ draft }) => draft.name);
-    return file && { file, ...await readState(context, names!) };
+    const listing = await listFleet(context, path, source);
+    const state = await readState(context, listing.selected.map(({ name }) => name));
+    const file = await readFleetFile(context, listing, state.cluster);
+    return file && { file, ...state };
   }
   if (await isMissing(context, path)) {
     throw new UsageError(`cannot read ${JSON.stringify(path)}: no such file`);
@@ -62,6 +65,10 @@ export async function readWanted(
     return await refuseRole(context, "flag -prune needs a fleet file: leave it out for a role");
   }
   const name = chooseName(context.settings, path);
+  const other = context.settings.onlySchedules?.find((each) => each !== name);
+  if (other !== undefined) {
+    throw new UsageError(`flag -only: the file has no schedule ${quote(other)}: expected ${name}`);
+  }
   const state = await readState(context, [name]);
   const { present, stage } = (await readStored(context, name, state.cluster)).versions;
   const existing = present ?? stage?.definition;
@@ -74,12 +81,12 @@ export async function readWanted(
   const settings = { ...completeSettings(context.settings, existing), files: [path] };
   checkScheduleFlags(new Set(["file", ...listGivenFlags(settings)]), settings);
   const own = deriveContext(context, { settings });
-  const wanted = await readSchedule(own, { name, place: shownPath(path) });
+  const wanted = await readSchedule(own, { name, place: shownPath(path), cluster: state.cluster });
+  if (wanted === undefined) return undefined;
+  checkUnsetNames(context, [wanted]);
   const isNamedByFile = context.settings.name === undefined;
   const origin = { ...await locateFile(context), isRole: true, isNamedByFile };
-  const overridden = Object.keys(context.settings.variables ?? {});
-  return wanted &&
-    { file: { wanted: [{ ...wanted, overridden }], listsAllSchedules: false, origin }, ...state };
+  return { file: { wanted: [wanted], listsAllSchedules: false, origin }, ...state };
 }
 
 /**

@@ -8,8 +8,8 @@ import { BATCH_LABEL } from "../../model/views/node_results.ts";
 import { isUp } from "../../model/views/read_model.ts";
 import { isWithinLimit } from "../../model/target_limit.ts";
 import { listDefinitions } from "../../operations/schedules/versions.ts";
-import { findSigner, fingerprint } from "../../operations/security/allowed_signers.ts";
-import { findRefusing, type KeySurvey, listSigners } from "../../operations/security/key_survey.ts";
+import { fingerprint } from "../../operations/security/allowed_signers.ts";
+import { findRefusing, type KeySurvey, listLimits } from "../../operations/security/key_survey.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import type { FileComparison } from "./file_comparison.ts";
@@ -60,11 +60,11 @@ export async function findSignatureRefusal(
 
 /** The first schedule whose stored or new target goes beyond the limit of a key. */
 function findExcess(
-  { groups }: KeySurvey,
+  survey: KeySurvey,
   key: Uint8Array,
   previews: readonly SchedulePreview[],
 ): SignatureRefusal | undefined {
-  for (const limit of groups.flatMap((group) => findSigner(listSigners(group), key)?.limit ?? [])) {
+  for (const limit of listLimits(survey, key)) {
     for (const { plan: { name, versions, next } } of previews) {
       const [isStoredWithin, isNewWithin] = [versions, next].map((each) =>
         listDefinitions(each).every(({ target }) => isWithinLimit(target, limit))

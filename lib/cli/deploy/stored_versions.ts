@@ -3,7 +3,7 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { VALUE_MAX_BYTES } from "../../gossip/replication/entry.ts";
+import { type Entry, VALUE_MAX_BYTES } from "../../gossip/replication/entry.ts";
 import {
   decodeStoredVersion,
   encodeStoredVersion,
@@ -14,6 +14,7 @@ import {
 import { findStep } from "../../operations/deployments/lineage.ts";
 import { listArtifacts } from "../../model/artifact.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
+import { diffOverrides } from "../../operations/schedules/overrides.ts";
 import { verifyStored } from "../access/stored_entries.ts";
 import { pollUntil } from "../poll.ts";
 import { warn } from "../safety_checks.ts";
@@ -48,10 +49,11 @@ export async function storeVersions(
   for (const [index, { name, versions, next }] of plans.entries()) {
     const { oldKey, newKey } = deployment.steps[index]!;
     const lastKey = last?.state === "committed" ? findStep(last, name)?.newKey : undefined;
-    if (oldKey === newKey && newKey === lastKey) continue;
+    const isSame = diffOverrides(versions.present?.overrides, next.present?.overrides).length === 0;
+    if (oldKey === newKey && newKey === lastKey && isSame) continue;
     for (const [key, definition] of new Map([[oldKey, versions.present], [newKey, next.present]])) {
       const current = key && await apiOf(context).entry(VERSIONS, key);
-      if (!key || !current || current.entry !== undefined) continue;
+      if (!key || !current || !isOutdated(current.entry, definition!)) continue;
       const value = encodeStoredVersion(
         definition!,
         key === newKey ? variables.get(name)?.values : undefined,
@@ -68,6 +70,13 @@ export async function storeVersions(
       }
     }
   }
+}
+
+/** Whether a version must be stored. Its key does not cover its values of `-var`, so the latest ones count. */
+function isOutdated(entry: Entry | undefined, { overrides }: Definition): boolean {
+  if (entry === undefined) return true;
+  const stored = overrides && decodeStoredVersion(entry);
+  return !!stored && diffOverrides(stored.overrides, overrides).length > 0;
 }
 
 /**

@@ -101,8 +101,12 @@ export interface ScheduleOrigin {
   readonly fleet?: string | undefined;
   /** The names of the variables that it was given. */
   readonly variables: readonly string[];
-  /** Those that came from `-var`, if any. A fleet file must not replace them unnoticed. */
+  /** Those that came from `-var`, if any. Their values are in the definition, unless an earlier release wrote it. */
   readonly overridden?: readonly string[] | undefined;
+  /** `fleet` or `role`; absent in older records. */
+  readonly kind?: string | undefined;
+  /** Set for a fleet file that found the schedules of another one under its path: its first schedule at that time. */
+  readonly lineage?: string | undefined;
 }
 
 /** The outcome of a deployment, for a notification. */

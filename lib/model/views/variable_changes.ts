@@ -5,7 +5,7 @@
 import { PATH_MAX_BYTES } from "../../base/limits.ts";
 import { type Codec, list, optional, record, text } from "../../base/msgpack_codec.ts";
 import { SHOWN_VALUE_MAX_BYTES, type VariableValue } from "../variable_values.ts";
-import type { VariableChangeRecord } from "./records/plan_records.ts";
+import type { KeptVariableRecord, VariableChangeRecord } from "./records/plan_records.ts";
 
 const NAME = text({ max: PATH_MAX_BYTES });
 const SHOWN = optional(text({ max: SHOWN_VALUE_MAX_BYTES }));
@@ -35,4 +35,12 @@ export function describeVariableChange({ name, before, after }: VariableChangeRe
   if (before === undefined && after === undefined) return `${name} changes`;
   const show = (value?: string) => value === undefined ? "(none)" : JSON.stringify(value);
   return `${name}: ${show(before)} -> ${show(after)}`;
+}
+
+/** Such as `keeps -var tag="1.1", which overrides "1.0" of the file`. */
+export function describeKeptVariable({ name, value, overrides }: KeptVariableRecord): string {
+  const own = overrides === undefined
+    ? ""
+    : `, which overrides ${JSON.stringify(overrides)} of the file`;
+  return `keeps -var ${name}${value === undefined ? "" : `=${JSON.stringify(value)}`}${own}`;
 }

@@ -28,6 +28,8 @@ export const ORIGIN: Codec<ScheduleOrigin> = record<ScheduleOrigin>({
   fleet: optional(SCHEDULE_NAME),
   variables: list(text({ max: PATH_MAX_BYTES })),
   overridden: optional(list(text({ max: PATH_MAX_BYTES }))),
+  kind: optional(text({ max: 16 })),
+  lineage: optional(SCHEDULE_NAME),
 });
 
 /** Opens the map. Raises `StoreError`. */

@@ -54,6 +54,8 @@ export function makeVersionKey(name: string, removals: number, definition: Defin
   const encoded = encodeDefinition({
     ...written,
     restoration: undefined,
+    // An earlier release must compute the same key, and does not know them.
+    overrides: undefined,
     brakes: { ...limits, arbiters },
   });
   return `${name}/${removals}/${createHash("sha256").update(encoded).digest("hex").slice(0, 32)}`;

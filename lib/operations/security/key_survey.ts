@@ -9,7 +9,7 @@ import type { PeerView } from "../../gossip/batches/types.ts";
 import { askEach } from "../../gossip/transport/parallel_calls.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import { isUp } from "../../model/views/read_model.ts";
-import { type AllowedSigner, digestSigners, fingerprint } from "./allowed_signers.ts";
+import { type AllowedSigner, digestSigners, findSigner, fingerprint } from "./allowed_signers.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
 
 /** Members that trust the same keys. */
@@ -106,4 +106,9 @@ export function findRefusing({ groups }: KeySurvey, signers: readonly Uint8Array
 /** The digest of trusted keys that a member publishes in its metadata. It finds a mistake, and not a liar. */
 export function abbreviateKeys(signers: readonly AllowedSigner[] | undefined): string | undefined {
   return signers && digestSigners(signers).slice(0, PUBLISHED_DIGITS);
+}
+
+/** The limits that the members have for a key. */
+export function listLimits({ groups }: KeySurvey, key: Uint8Array): string[] {
+  return groups.flatMap((group) => findSigner(listSigners(group), key)?.limit ?? []);
 }

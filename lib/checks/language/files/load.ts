@@ -40,6 +40,7 @@ import type { CheckSource } from "../check_source.ts";
 import { adviseForce, formatProblem } from "../problems.ts";
 import { escapedTexts } from "../../variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
+import { mergeVariables } from "../../variables/sections.ts";
 import { NO_VARIABLES, type Scope, type Variables } from "../../variables/names.ts";
 import { type LoneName, type SharedVariables, warnOfLoneNames } from "../variables/near_misses.ts";
 import type { WrittenCheck } from "./extend.ts";
@@ -58,7 +59,7 @@ import { writtenCheck } from "./written.ts";
 import { privateKeyWarnings } from "../../../model/private_keys.ts";
 import type { VariableValue } from "../../../model/variable_values.ts";
 import { hasSecretFile } from "../../file_fields.ts";
-import { listSecretNames, listUsedValues } from "../variables/used_values.ts";
+import { listSecretNames, listUsedValues, readWrittenDefaults } from "../variables/used_values.ts";
 
 /** What to load. */
 export interface LoadOptions extends VariableSources {
@@ -81,7 +82,7 @@ export interface LoadOptions extends VariableSources {
   readonly refusesMistakes?: boolean;
   /** If set, the caller warns of unused variables, once it has loaded all schedules of a fleet file. */
   readonly sharedVariables?: SharedVariables;
-  /** The names of those `variables` that the files need not use. */
+  /** The names of those `variables` and `overrides` that the files need not use. */
   readonly optionalVariables?: readonly string[];
   readonly onVariables?: (variables: GivenVariables) => void;
 }
@@ -92,6 +93,8 @@ export interface GivenVariables {
   readonly used: ReadonlySet<string>;
   /** Once all is loaded: the values of the used ones, and of the `defaults` of the files that the user named. */
   listValues(): VariableValue[];
+  /** Once all is loaded: the value that the files have for a variable, as it is written, without the `overrides`. */
+  findOwnValue(name: string): VariableValue | undefined;
 }
 
 /**
@@ -127,13 +130,18 @@ async function loaded(asked: LoadOptions, access: FileAccess): Promise<Loader> {
   const onLoneNames = (names: readonly LoneName[]) => void loneNames.push(names);
   const variableRoots: SourceNode[] = [];
   const onParsed = (root: SourceNode) => void variableRoots.push(root);
-  const variables = await loadVariables({ ...options, onLoneNames, onParsed }, access);
+  let ownValues: Variables = {};
+  const onOwnValues = (values: Variables) => {
+    ownValues = values;
+  };
+  const variables = await loadVariables({ ...options, onLoneNames, onParsed, onOwnValues }, access);
   const given = { access, variables, variableRoots, loneNames: loneNames.flat(), mistakes };
   const loader = new Loader(options, given);
   options.onVariables?.({
     names: Object.keys(variables.value),
     used: loader.usedVariables,
     listValues: () => loader.listValues(),
+    findOwnValue: (name) => loader.findOwnValue(name, ownValues),
   });
   for (const path of options.paths) {
     const files = await filesAt(path, access);
@@ -174,6 +182,8 @@ class Loader {
   readonly #loneNames: readonly LoneName[];
   /** The files of variables, and the check files, which have the items of `for` and the parameters of includes. */
   readonly #roots: SourceNode[];
+  /** How many of them are files of variables. */
+  readonly #variableRoots: number;
   #longIntegers: LongIntegers | undefined;
   readonly #given: Written<Variables>;
   /** The variables in the templates of checks with `secret`. */
@@ -202,6 +212,7 @@ class Loader {
     this.#given = variables;
     this.#loneNames = loneNames;
     this.#roots = [...variableRoots];
+    this.#variableRoots = variableRoots.length;
     this.#options = options;
     this.#access = options.isOffline ? { ...access, download: undefined } : access;
     this.#files = new IncludeReader({
@@ -332,14 +343,22 @@ class Loader {
   }
 
   listValues(): VariableValue[] {
+    const scopes = [...this.#files.scopes, this.#given].map(({ written }) => written);
+    return listUsedValues(scopes, { used: this.usedVariables, secret: this.#listSecretNames() });
+  }
+
+  findOwnValue(name: string, given: Variables): VariableValue | undefined {
+    const defaults = readWrittenDefaults(this.#roots.slice(this.#variableRoots));
+    const names = { used: new Set([name]), secret: this.#listSecretNames() };
+    return listUsedValues([mergeVariables([defaults, given])], names)[0];
+  }
+
+  #listSecretNames(): Set<string> {
     const makers = [...this.#makers].flatMap(([check, all]) => isSecret(check) ? all : []);
     const inFiles = makers.length > 0
       ? listSecretNames(this.#roots, makers.some((it) => it.isRole))
       : [];
-    return listUsedValues([...this.#files.scopes, this.#given].map(({ written }) => written), {
-      used: this.usedVariables,
-      secret: new Set([...this.#secretNames, ...inFiles]),
-    });
+    return new Set([...this.#secretNames, ...inFiles]);
   }
 
   /** The checks of all files. Rejects with `CheckFileError`. */
@@ -447,9 +466,9 @@ class Loader {
 
   /** Refuses a `-var` that no file uses. A misspelled variable would silently leave a default in effect. */
   #mustUseVariables(): void {
-    const unused = Object.keys(this.#options.variables ?? {}).find((name) =>
-      !this.#files.named.has(name) && !this.#options.optionalVariables?.includes(name)
-    );
+    const unused = Object.keys({ ...this.#options.variables, ...this.#options.overrides }).find((
+      name,
+    ) => !this.#files.named.has(name) && !this.#options.optionalVariables?.includes(name));
     if (unused === undefined || this.#problems.length > 0) return;
     throw new UsageError(
       `no check file uses vars.${unused}: leave out -var ${unused}, or correct it`,

@@ -32,8 +32,12 @@ export interface VariableSources {
   readonly variableFiles?: readonly string[];
   /** Objects in JSON or YAML, whose variables replace those of files. */
   readonly inlineVariables?: readonly string[];
-  /** The variables of `-var`, which replace all others. */
+  /** The variables of `-var`, or of the key `var` of a fleet file, which replace those above. */
   readonly variables?: Variables;
+  /** For a schedule: the variables of `-var`, which replace all others. */
+  readonly overrides?: Variables;
+  /** Called with all variables except the `overrides`, as they are written. */
+  readonly onOwnValues?: (values: Variables) => void;
   /** Gets each warning as it is found, also if the files are then refused. */
   readonly warn?: (warning: Warning) => void;
   /** Called with the variables of each file that may be misspelled, for `warnOfLoneNames`. */
@@ -50,7 +54,7 @@ export async function loadVariables(
   sources: VariableSources,
   access: Pick<FileAccess, "read">,
 ): Promise<Written<Variables>> {
-  const { variableFiles = [], inlineVariables = [], variables = {} } = sources;
+  const { variableFiles = [], inlineVariables = [], variables = {}, overrides = {} } = sources;
   const { warn, onLoneNames, onParsed } = sources;
   const listeners = { warn, onLoneNames, onParsed };
   const found: Written<Variables>[] = [];
@@ -69,7 +73,7 @@ export async function loadVariables(
       }),
     );
   }
-  for (const [name, value] of Object.entries(variables)) {
+  for (const [name, value] of Object.entries({ ...variables, ...overrides })) {
     const found = warnOfNameInValue(String(value)) ??
       (/^\[\s*["'].*,.*\]$/.test(String(value))
         ? { message: 'is a string, not a list; for the items of "for" write a,b, or use -vars' }
@@ -78,6 +82,8 @@ export async function loadVariables(
   }
   found.push({ value: variables, written: variables });
   const merged = (form: "value" | "written") => mergeVariables(found.map((each) => each[form]));
+  sources.onOwnValues?.(merged("written"));
+  found.push({ value: overrides, written: overrides });
   return { value: merged("value"), written: merged("written") };
 }
 

@@ -3,12 +3,12 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import type { SourceNode } from "../../../base/data_formats/source.ts";
+import { asWritten, type SourceNode } from "../../../base/data_formats/source.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { hiddenCommand, isPasswordName } from "../../../model/passwords.ts";
 import { SHOWN_VALUE_MAX_BYTES, type VariableValue } from "../../../model/variable_values.ts";
 import type { Variables } from "../../variables/names.ts";
-import { sectionsOf } from "../../variables/sections.ts";
+import { mergeVariables, sectionsOf } from "../../variables/sections.ts";
 import { splitFile } from "../files/includes.ts";
 
 /** The names of the variables that a text refers to. */
@@ -30,6 +30,14 @@ export function listSecretNames(roots: readonly SourceNode[], isInRole: boolean)
     ...checks?.children?.filter(isSecret) ?? [],
     ...isInRole ? [...includes, ...defaults] : [],
   ]).flatMap(listNames);
+}
+
+/** The `defaults` of these files as they are written. An earlier file overrides a later one. */
+export function readWrittenDefaults(roots: readonly SourceNode[]): Variables {
+  const nodes = roots.flatMap((root) => splitFile(root).defaults).filter((it) =>
+    it.type === "object"
+  );
+  return mergeVariables(nodes.map((node) => asWritten(node).written as Variables).reverse());
 }
 
 /** The values of the `used` variables, each from the first of the `scopes` that has it. */

@@ -20,7 +20,7 @@ import { sharedPathWarnings } from "../../managed_files.ts";
 import { warn } from "../../safety_checks.ts";
 import type { ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
-import type { Wanted } from "../schedules/fleet_reader.ts";
+import type { Wanted } from "../schedules/schedule_reader.ts";
 import {
   type ClusterFacts,
   findVersionsInEffect,

@@ -29,24 +29,30 @@ import type { FleetSecrets } from "../secrets/fleet_secrets.ts";
 import { awaitCopies } from "./artifact_copies.ts";
 import { withFirstResults } from "./first_results.ts";
 import { compareFleet, type FleetStep } from "./fleet_comparison.ts";
-import { readFleetFile, readSource, type Wanted } from "./fleet_reader.ts";
+import { type FleetListing, listFleet, readFleetFile, readSource } from "./fleet_reader.ts";
+import { printKept } from "./schedule_reader.ts";
 import { folderDifferences } from "./folder_differences.ts";
-import { describeOtherOrigins, findRecordedOrigin, recordOrigins } from "./origins.ts";
+import { describeOtherOrigins, recordOrigins } from "./origins.ts";
 import { hasFileContent } from "../../../operations/schedules/file_difference.ts";
 import { makeConfirmation } from "../entries.ts";
 
 /** Plans to apply the file that the argument names. */
 export async function planApply(context: ContextOf<"apply">): Promise<PlannedChange> {
   const { argument = "", dryRun, showsFiles } = context.settings;
-  const file = await readFleetFile(context, await readSource(context, argument));
+  const listing = await listFleet(context, argument, await readSource(context, argument));
+  const names = listing.selected.map(({ name }) => name);
+  const cluster = await readCluster(context, { names, all: true });
+  const file = await readFleetFile(context, listing, cluster);
   if (file === undefined) return planNothing(invalidChecks(context));
   const { wanted } = file;
-  if (isStaged(context, wanted)) {
+  if (isStaged(context, listing)) {
     return await (await import("../deploy/deploy.ts")).planInStages(context, file, argument);
   }
-  const names = wanted.map(({ draft }) => draft.name);
-  const cluster = await readCluster(context, { names, all: true });
-  const { steps, secrets, signer, unlisted, mistakes } = await compareFleet(context, file, cluster);
+  const { steps, secrets, signer, unlisted, untouched, mistakes } = await compareFleet(
+    context,
+    file,
+    cluster,
+  );
   if (showsFiles && steps.some(({ plan }) => plan.next.present && plan.current.hidden)) {
     throw new UsageError("flag -diff needs an admin token: leave it out");
   }
@@ -60,14 +66,12 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
     async send() {
       // Upload even for an unchanged schedule, since the members may have lost its artifacts.
       if (!dryRun) await uploadArtifacts(context, wanted.flatMap(({ draft }) => draft.checks));
+      for (const each of wanted) printKept(context, each);
       await secrets?.set(steps.map(({ plan }) => plan));
       const changes = await sendSteps(context, steps, signer);
       await secrets?.prune();
-      // Without a name, `apply` only keeps the origins of deployed schedules current.
-      const plans = steps.map(({ plan }) => plan).filter(({ name }) =>
-        !dryRun &&
-        (file.origin?.fleet ?? findRecordedOrigin(cluster, name))
-      );
+      const plans = steps.map(({ plan }) => plan)
+        .filter(({ name }) => !dryRun && !untouched.includes(name));
       await recordOrigins(context, file, { plans, cluster, signer });
       await printNextRuns(context, changes);
       // Wait only after all are sent, since the checks of one schedule may need the repairs of a later one.
@@ -83,8 +87,8 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
 }
 
 /** Whether the command deploys, because `-batch-size` is given as a flag or as a key of the file. */
-export function isStaged({ settings }: ContextOf<"apply">, wanted: readonly Wanted[]): boolean {
-  return !settings.dryRun && wanted.some(({ context }) => context.settings.rollout);
+export function isStaged({ settings }: ContextOf<"apply">, { selected }: FleetListing): boolean {
+  return !settings.dryRun && selected.some((it) => settings.rollout ?? it.settings.rollout);
 }
 
 /** On a terminal, says that no result was awaited if a schedule went to all its members at once. */

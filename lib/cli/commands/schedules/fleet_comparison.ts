@@ -5,7 +5,7 @@
 import { UsageError } from "../../../base/errors.ts";
 import { withSource } from "../../../base/flag_errors.ts";
 import { matchesPattern } from "../../../model/node_patterns.ts";
-import { SCHEDULES_MAX } from "../../../operations/schedules/definition.ts";
+import { type Definition, SCHEDULES_MAX } from "../../../operations/schedules/definition.ts";
 import { listCoveringChecks } from "../../managed_files.ts";
 import { type Signer, signerOf } from "../../signed_submission.ts";
 import { listOmissions, listPresent, reviewSharedPaths } from "./known_mistakes.ts";
@@ -16,6 +16,7 @@ import { checkSameTags, checkTarget, reviewChecks } from "./schedule_draft.ts";
 import {
   type ClusterFacts,
   compareHidden,
+  type Draft,
   type Plan,
   planChange,
   readIfPossible,
@@ -24,19 +25,21 @@ import {
   verifySchedule,
   withSignature,
 } from "./schedule_plan.ts";
-import { findSchedulesToSign } from "./schedules_to_sign.ts";
+import { sortForeignSchedules } from "./schedules_to_sign.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { type FleetSecrets, planFleetSecrets } from "../secrets/fleet_secrets.ts";
-import { findRecordedOrigin, recordOrigins } from "./origins.ts";
-import type { FleetFile, Wanted } from "./fleet_reader.ts";
+import { recordOrigins } from "./origins.ts";
+import type { FleetFile } from "./fleet_reader.ts";
+import type { Wanted } from "./schedule_reader.ts";
+import { findOwnUnlisted } from "./pruning.ts";
 
 /** The change of one schedule. */
 export interface FleetStep {
   readonly name: string;
   readonly plan: Plan;
   /**
-   * For a new schedule of a fleet file with a name: records its origin. To be called just before its first write,
+   * For a new schedule of a fleet file: records its origin. To be called just before its first write,
    * so that `-prune` finds the schedule even if the command is then interrupted.
    */
   readonly recordOrigin?: (() => Promise<void>) | undefined;
@@ -50,6 +53,8 @@ export interface FleetChange {
   readonly signer: Signer | undefined;
   /** The schedules that are not in the file, and that stay because `-prune` was not given. */
   readonly unlisted: readonly string[];
+  /** The unchanged schedules outside the limit of the key. A deployment has no steps for them. */
+  readonly untouched: readonly string[];
   /** The known mistakes of the change, which need `-force`. */
   readonly mistakes: readonly string[];
 }
@@ -57,27 +62,31 @@ export interface FleetChange {
 /** Compares a file with the cluster. Raises `UsageError`. */
 export async function compareFleet(
   context: ContextWith<"dryRun" | "prunes">,
-  { wanted, secrets: values, listsAllSchedules, origin, rollback }: FleetFile,
+  file: FleetFile,
   cluster: ClusterFacts,
   { isDeployed = false } = {},
 ): Promise<FleetChange> {
-  const fleet = origin?.fleet;
-  const isOwn = ({ name }: { readonly name: string }) =>
-    listsAllSchedules &&
-    (fleet === undefined || findRecordedOrigin(cluster, name)?.fleet === fleet);
-  const isPruned = (schedule: { readonly name: string }) =>
-    context.settings.prunes && isOwn(schedule);
+  const { wanted, secrets: values, listsAllSchedules, origin, rollback } = file;
   const names = wanted.map(({ draft }) => draft.name);
-  const kept = cluster.schedules.filter((each) => !isPruned(each));
-  const schedules = [...wanted.map(({ draft }) => draft), ...kept];
-  for (const { place, draft } of wanted) {
-    withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
-  }
   const plans = await planSchedules(context, wanted, cluster);
   const signer = await signerOf(context);
   const unlisted: Stored[] = [];
   for (const { name } of cluster.schedules) {
     if (!names.includes(name)) unlisted.push(await readIfPossible(context, name, cluster));
+  }
+  const own = listsAllSchedules
+    ? findOwnUnlisted(context, origin!, { plans, unlisted, schedules: cluster.schedules })
+    : [];
+  const isPruned = ({ name }: { readonly name: string }) =>
+    context.settings.prunes && own.includes(name);
+  const changed = wanted.filter((_, at) => plans[at]!.change.change !== "unchanged");
+  const isChanged = (name: string) =>
+    isPruned({ name }) || changed.some(({ draft }) => draft.name === name);
+  const kept = cluster.schedules.filter((each) => !isPruned(each));
+  const schedules = [...wanted.map(({ draft }) => draft), ...kept];
+  for (const { place, draft } of wanted) {
+    if (!isChanged(draft.name) && !(draft.guard && isChanged(draft.guard.schedule))) continue;
+    withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
   }
   const removals = unlisted.filter(isPruned).map((stored) => planRemoval(context, stored));
   // A deployment stores the versions that it removes.
@@ -92,23 +101,22 @@ export async function compareFleet(
       ...cluster,
       signer,
       remaining,
-      fleet,
+      origin: origin!,
       stages: isDeployed,
     });
   const bound = plans.map((plan) => secrets?.bind(plan) ?? plan);
-  const refused = await findSchedulesToSign(context, bound, { cluster, signer });
+  const { toSign, outside } = await sortForeignSchedules(context, bound, { cluster, signer });
   const writes = bound.map((plan): FleetStep => ({
     name: plan.name,
-    plan: refused.has(plan) ? withSignature(plan, signer) : plan,
+    plan: toSign.has(plan) ? withSignature(plan, signer) : plan,
   }));
   const steps = withinLimit(writes, removals, cluster).map((step): FleetStep => {
     const before = { name: step.name, target: step.plan.versions.present?.target };
     const otherChecks = listCoveringChecks(before, remaining, cluster.members);
     const plan = { ...step.plan, otherChecks, remaining };
-    const needsOrigin = fleet !== undefined && plan.change.change === "added";
+    const needsOrigin = origin && !origin.isRole && plan.change.change === "added";
     if (!needsOrigin || context.settings.dryRun) return { ...step, plan };
-    const recordOrigin = () =>
-      recordOrigins(context, { origin, wanted }, { plans: [plan], cluster, signer });
+    const recordOrigin = () => recordOrigins(context, file, { plans: [plan], cluster, signer });
     return { ...step, plan, recordOrigin };
   });
   const { members } = cluster;
@@ -116,13 +124,30 @@ export async function compareFleet(
     ...listOmissions({ origin, wanted }, plans, cluster),
     ...reviewSharedPaths(context, { stored: [...plans, ...unlisted], after: remaining, members }),
   ];
-  for (const { draft } of wanted) {
-    mistakes.push(...await reviewChecks(context, draft, members, `schedule ${draft.name}: `));
+  for (const { draft } of changed.filter(({ draft }) => !draft.uncompared)) {
+    const { present } = plans.find(({ name }) => name === draft.name)!.versions;
+    mistakes.push(...await reviewNewChecks(context, draft, { present, members }));
   }
   // A rollback restores a version as it was.
   if (rollback !== undefined) mistakes.splice(0).forEach((each) => warn(context, each));
-  const others = staying.filter(isOwn).map(({ name }) => name);
-  return { steps, secrets, signer, unlisted: others, mistakes };
+  const others = own.filter((name) => !isPruned({ name }));
+  return { steps, secrets, signer, unlisted: others, untouched: outside, mistakes };
+}
+
+/** The known mistakes of a draft, except those that the stored version has too. */
+async function reviewNewChecks(
+  context: CommandContext,
+  draft: Draft,
+  { present, members }: Pick<ClusterFacts, "members"> & {
+    readonly present: Definition | undefined;
+  },
+): Promise<string[]> {
+  const head = `schedule ${draft.name}: `;
+  const found = await reviewChecks(context, draft, members, head);
+  if (found.length === 0 || present === undefined) return found;
+  const quiet = deriveContext(context, { printError() {} });
+  const stored = await reviewChecks(quiet, { ...present, name: draft.name }, members, head);
+  return found.filter((each) => !stored.includes(each));
 }
 
 async function planSchedules(
@@ -158,11 +183,13 @@ export async function planWanted(
   cluster: ClusterFacts,
 ): Promise<Plan> {
   const facts = { ...cluster, ...await readStored(context, draft.name, cluster) };
-  return await withSource(place, () => {
+  return await withSource(place, async () => {
     refuseClusterNames(context, cluster);
+    const plan = await planChange(context, draft, facts);
+    if (plan.change.change === "unchanged") return plan;
     checkTarget(context, cluster.members, `schedule ${facts.name}: `);
     checkSameTags(context, draft, cluster.members, `schedule ${facts.name}: `);
-    return planChange(context, draft, facts);
+    return plan;
   });
 }
 

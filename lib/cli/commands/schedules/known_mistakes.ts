@@ -8,20 +8,22 @@ import { isTargeted } from "../../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
 import { sharedPathWarnings } from "../../managed_files.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { GivenVariables } from "../../../checks/language/files/load.ts";
+import type { ScheduleOrigin } from "../../../model/views/schedule_model.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import type { FleetFile } from "./fleet_reader.ts";
 import { hasTarget } from "./kept_settings.ts";
 import type { Definition } from "../../../operations/schedules/definition.ts";
 import { findRecordedOrigin } from "./origins.ts";
 import type { ClusterFacts, Plan, Stored } from "./schedule_plan.ts";
 
-/** Describes each target or variable that a file or its flags have left out, and that would change a schedule. */
+/** Describes each target or `-vars` that a file or its flags have left out, and that would change a schedule. */
 export function listOmissions(
   { origin, wanted }: Pick<FleetFile, "origin" | "wanted">,
   plans: readonly Plan[],
   cluster: Pick<ClusterFacts, "schedules" | "members">,
 ): string[] {
-  return wanted.flatMap(({ draft: { name, target }, variables, overridden }) => {
+  return wanted.flatMap(({ context, draft: { name, target }, variables }) => {
     const plan = plans.find((each) => each.name === name)!;
     const before = plan.versions.present?.target;
     if (origin === undefined || before === undefined || plan.change.change === "unchanged") {
@@ -39,25 +41,12 @@ export function listOmissions(
         `schedule ${name} would spread to all members: keep its ${keys}, or write nodes: "*"`,
       );
     }
-    const missing = (last?.variables ?? []).filter((each) =>
-      variables?.used.has(each) && !variables.names.includes(each)
-    );
+    const missing = origin.isRole ? listLostVariables(context, last, variables) : [];
     if (missing.length > 0) {
       const flags = missing.map((each) => `-var ${quoteWord(each)}=VALUE`).join(" ");
       found.push(
-        `schedule ${name} was last deployed with variables that are not given now: ` +
-          `repeat ${flags}, or the -vars that had them`,
-      );
-    }
-    const replaced = (origin.isRole ? [] : last?.overridden ?? []).filter((each) =>
-      variables?.used.has(each) && !overridden?.includes(each) && !missing.includes(each)
-    );
-    for (const each of replaced) {
-      const value = variables?.listValues().find((it) => it.name === each)?.shown;
-      const own = value === undefined ? "its own value" : JSON.stringify(value);
-      found.push(
-        `schedule ${name} was last deployed with -var ${quoteWord(each)}, which the fleet file ` +
-          `would replace by ${own}: repeat -var ${quoteWord(each)}=VALUE`,
+        `schedule ${name} was last deployed with variables from a file, which is not given now: ` +
+          `repeat its -vars, or give ${flags}`,
       );
     }
     const members = cluster.members.filter((each) =>
@@ -74,6 +63,17 @@ export function listOmissions(
     }
     return found;
   });
+}
+
+/** The variables that a role still uses, and had from a source that is omitted. One that is given decides itself. */
+function listLostVariables(
+  { settings }: ContextWith<"variableFiles" | "inlineVariables" | "unsetVariables">,
+  last: ScheduleOrigin | undefined,
+  now: GivenVariables | undefined,
+): string[] {
+  if (settings.variableFiles?.length || settings.inlineVariables?.length) return [];
+  const exempt = [...now?.names ?? [], ...last?.overridden ?? [], ...settings.unsetVariables ?? []];
+  return (last?.variables ?? []).filter((name) => now?.used.has(name) && !exempt.includes(name));
 }
 
 /**

@@ -12,8 +12,8 @@ import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
-import type { ClusterFacts, Draft, Plan } from "./schedule_plan.ts";
-import type { GivenVariables } from "../../../checks/language/files/load.ts";
+import type { ClusterFacts, Plan } from "./schedule_plan.ts";
+import type { Wanted } from "./schedule_reader.ts";
 
 /** Where a deployed file is. */
 export interface FileOrigin {
@@ -22,7 +22,7 @@ export interface FileOrigin {
   readonly commit?: string | undefined;
   /** The `name` of a fleet file. */
   readonly fleet?: string | undefined;
-  /** A role that is deployed alone does not take its schedule out of a fleet file with a name. */
+  /** A role that is deployed alone does not take its schedule out of a fleet file. */
   readonly isRole?: boolean;
   /** Set if the schedule of a role has its name from the file. */
   readonly isNamedByFile?: boolean;
@@ -30,11 +30,8 @@ export interface FileOrigin {
 
 interface SentFile {
   readonly origin?: FileOrigin;
-  readonly wanted: readonly {
-    readonly draft: Draft;
-    readonly variables?: GivenVariables | undefined;
-    readonly overridden?: readonly string[] | undefined;
-  }[];
+  readonly wanted: readonly Pick<Wanted, "draft" | "variables">[];
+  readonly omitted?: readonly string[] | undefined;
 }
 
 type Cluster = Pick<ClusterFacts, "schedules" | "members">;
@@ -55,6 +52,28 @@ export function findRecordedOrigin(
   return schedules.find((each) => each.name === name)?.origin;
 }
 
+/** Whether a schedule is known to come from a fleet file. */
+export function isOfFleet(origin: ScheduleOrigin | undefined): origin is ScheduleOrigin {
+  return origin?.kind === "fleet" || origin?.fleet !== undefined;
+}
+
+/** Whether a schedule came from a fleet file without a name, at the path of this one. */
+export function hasSamePath(origin: ScheduleOrigin | undefined, { path }: FileOrigin): boolean {
+  return origin?.path === path && origin.fleet === undefined && origin.kind !== "role";
+}
+
+/** Tells the fleet files of two repositories apart, which have the same path and no name. */
+function findLineage(
+  { origin, wanted, omitted = [] }: SentFile,
+  { schedules }: Cluster,
+): string | undefined {
+  if (origin!.isRole || origin!.fleet !== undefined) return undefined;
+  const names = [...wanted.map(({ draft }) => draft.name), ...omitted];
+  const recorded = schedules.filter((it) => hasSamePath(it.origin, origin!));
+  const shared = recorded.find(({ name }) => names.includes(name));
+  return shared ? shared.origin!.lineage : recorded.length > 0 ? names[0] : undefined;
+}
+
 /** Warns of each changed schedule that came from another file. That is only a guess: it may be a copy of this one. */
 export function describeOtherOrigins(
   { origin: own }: SentFile,
@@ -63,36 +82,41 @@ export function describeOtherOrigins(
 ): string[] {
   return plans.flatMap(({ name, change: { change } }) => {
     const last = findRecordedOrigin(cluster, name);
-    if (own === undefined || last === undefined || change === "unchanged") return [];
+    if (own === undefined || last === undefined) return [];
+    if (change === "unchanged" || change === "removed") return [];
     if (own.fleet && last.fleet ? own.fleet === last.fleet : own.path === last.path) return [];
     const source = `${last.path}${last.fleet ? ` (${last.fleet})` : ""}`;
-    const verb = change === "removed" ? "-prune removes" : "this replaces";
-    return `${verb} schedule ${name}, which came from another file: ${source}`;
+    return `this replaces schedule ${name}, which came from another file: ${source}`;
   });
 }
 
 /** Records the origin of the schedules that were sent, where it has changed. */
 export async function recordOrigins(
   context: CommandContext,
-  { origin, wanted }: SentFile,
+  file: SentFile,
   { plans, cluster, signer }: {
     plans: readonly Plan[];
     cluster: Cluster;
     signer: Signer | undefined;
   },
 ): Promise<void> {
+  const { origin, wanted } = file;
   if (origin === undefined) return;
+  const lineage = findLineage(file, cluster);
   const changes = plans.filter(({ next }) => next.present).flatMap(
     ({ name: key, current: { entry } }) => {
       const sent = wanted.find(({ draft }) => draft.name === key);
       const { names = [], used } = sent?.variables ?? {};
       const variables = names.filter((name) => used?.has(name)).sort();
-      const overridden = variables.filter((name) => sent?.overridden?.includes(name));
+      const overridden = sent?.draft.overrides?.map(({ name }) => name) ?? [];
       const last = findRecordedOrigin(cluster, key);
+      const hasEnded = (name: string) =>
+        last?.overridden?.includes(name) && !overridden.includes(name);
+      const kind = origin.isRole ? "role" : "fleet";
       const value = encodeMessage(ORIGIN, {
-        ...origin.isRole && last?.fleet !== undefined
-          ? last
-          : { ...origin, variables, removals: entry?.removals ?? 0 },
+        ...origin.isRole && isOfFleet(last)
+          ? { ...last, variables: last.variables.filter((name) => !hasEnded(name)) }
+          : { ...origin, kind, lineage, variables, removals: entry?.removals ?? 0 },
         overridden: overridden.length > 0 ? overridden : undefined,
       });
       return last !== undefined && equals(value, encodeMessage(ORIGIN, last)) ? [] : { key, value };

@@ -10,11 +10,11 @@ import { invalidChecks } from "../check_file.ts";
 import type { ContextWith } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
 import { deriveContext } from "../derived_context.ts";
-import { readSchedule } from "./fleet_reader.ts";
+import { checkUnsetNames, printKept, readSchedule } from "./schedule_reader.ts";
 import { keepOmitted } from "./kept_settings.ts";
 import { listOmissions, listPresent, reviewSharedPaths } from "./known_mistakes.ts";
 import { findRecordedOrigin, locateFile, recordOrigins } from "./origins.ts";
-import { checkSameTags, checkTarget, readScope, reviewChecks } from "./schedule_draft.ts";
+import { checkSameTags, checkTarget, reviewChecks } from "./schedule_draft.ts";
 import {
   findVersionsInEffect,
   planChange,
@@ -35,20 +35,21 @@ export async function addSchedule(
   given: ContextWith<"files" | "resetsOmitted" | "dryRun" | "rollout">,
   name: string,
 ): Promise<number> {
-  const read = await readSchedule(given, { name, place: name });
-  if (read === undefined) return invalidChecks(given);
   const signer = await signerOf(given);
-  const mayConflict = read.draft.checks.some(({ action }) => action !== undefined);
-  const cluster = await readCluster(given, { names: [name], all: mayConflict });
+  const cluster = await readCluster(given, { names: [name], all: true });
   const facts = { ...cluster, ...await readStored(given, name, cluster) };
   const { present, stage } = findVersionsInEffect(facts, facts);
   const existing = given.settings.resetsOmitted ? undefined : present ?? stage?.definition;
   const settings = existing ? keepOmitted(given.settings, existing) : given.settings;
   const context = deriveContext(given, { settings });
-  const draft = { ...read.draft, ...readScope(context, name) };
+  const read = await readSchedule(context, { name, place: name, cluster });
+  if (read === undefined) return invalidChecks(given);
+  checkUnsetNames(context, [read]);
+  const { draft } = read;
+  const mayConflict = draft.checks.some(({ action }) => action !== undefined);
   const source = settings.files![0]!;
   const origin = { ...await locateFile(context, source), isRole: true };
-  const file = { origin, wanted: [{ ...read, context, draft }], listsAllSchedules: false };
+  const file = { origin, wanted: [read], listsAllSchedules: false };
   if (settings.rollout !== undefined) {
     const { planInStages } = await import("../deploy/deploy.ts");
     return await (await planInStages(context, file, source)).send();
@@ -71,6 +72,7 @@ export async function addSchedule(
     }),
     ...inChecks,
   ]);
+  printKept(context, read);
   await uploadArtifacts(context, draft.checks);
   const change = await writePlan(plan, signer);
   // The origin has the names of the variables, which the next version must not omit.

@@ -74,7 +74,7 @@ function settingsOf(
 }
 
 /** The target, the repair limits and the drain of the flags. */
-export function readScope(
+function readScope(
   context: ContextWith<CommandField<"schedule">>,
   name: string,
 ): Pick<ScheduleSettings, "target" | "brakes"> & { readonly guard: ScheduleSettings["guard"] } {

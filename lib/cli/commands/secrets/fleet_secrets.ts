@@ -19,6 +19,8 @@ import { reviewTarget } from "../../../model/views/target_review.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import type { Plan } from "../schedules/schedule_plan.ts";
+import type { FileOrigin } from "../schedules/origins.ts";
+import { isSameFleetFile, refusePruning } from "../schedules/pruning.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {
   describeUsers,
@@ -207,10 +209,9 @@ function listCompanions(
 export async function readFleetSecrets(
   context: ContextWith<"dryRun">,
   listed: readonly ListedSecret[],
-  fleet?: string,
+  fleetFile?: string,
 ): Promise<FleetSecret[]> {
-  const { argument, dryRun } = context.settings;
-  const fleetFile = fleet ?? argument;
+  const { dryRun } = context.settings;
   const secrets: FleetSecret[] = [];
   for (const { name, place, target, ...source } of listed) {
     const value = await withSource(place, () => readSource(context, source)).catch((error) => {
@@ -227,13 +228,13 @@ export async function readFleetSecrets(
 export async function planFleetSecrets(
   given: ContextWith<"prunes">,
   wanted: readonly FleetSecret[],
-  { members, signer, fleet, remaining, stages }: {
+  { members, signer, origin, remaining, stages }: {
     members: readonly MemberInfo[];
     signer: Signer | undefined;
     /** Whether a changed value is only staged at first. */
     stages?: boolean;
-    /** The `name` of the file. `-prune` then removes only the secrets that came from that name. */
-    fleet?: string | undefined;
+    /** `-prune` removes only the secrets that came from this file. */
+    origin: FileOrigin;
     /** The schedules that the cluster has afterwards. */
     remaining: readonly { readonly name: string; readonly checks: readonly Check[] }[];
   },
@@ -256,10 +257,13 @@ export async function planFleetSecrets(
   }
   // A removed value cannot be recovered, so prune only the secrets that a fleet file has set.
   const pruned = existing.filter(({ name, fleetFile }) =>
-    given.settings.prunes && fleetFile !== undefined && fleetFile === (fleet ?? fleetFile) &&
+    given.settings.prunes && fleetFile !== undefined && fleetFile === (origin.fleet ?? fleetFile) &&
     !wanted.some((each) => each.name === name)
   );
-  for (const { name } of pruned) {
+  for (const { name, fleetFile } of pruned) {
+    if (origin.fleet === undefined && !isSameFleetFile(fleetFile!, origin)) {
+      throw refusePruning("secret", name, `another file, ${fleetFile}`);
+    }
     const users = remaining.filter(({ checks }) => namesSecret(checks, name));
     if (users.length === 0) continue;
     throw new UsageError(

@@ -36,6 +36,8 @@ export interface PlannedScheduleRecord {
   readonly differences: readonly DifferenceRecord[];
   /** The variables that differ from those of the deployed version, if any. Only for `admin`. */
   readonly variables?: readonly VariableChangeRecord[];
+  /** The values of an earlier `-var` that stay, if any. */
+  readonly kept_variables?: readonly KeptVariableRecord[];
   /** The members that the schedule targets. */
   readonly targeted: readonly string[];
   /** Empty for cron schedules. A job has only steps of the kind `unknown`. */
@@ -63,6 +65,14 @@ export interface VariableChangeRecord {
   readonly before?: string;
   /** Also absent if the new version does not have it. */
   readonly after?: string;
+}
+
+/** A variable whose value from an earlier `-var` stays. Its values are shown as those of a change are. */
+export interface KeptVariableRecord {
+  readonly name: string;
+  readonly value?: string;
+  /** The file's own value. Also absent if the file has none. */
+  readonly overrides?: string;
 }
 
 /** How long `deploy` would watch the stages of a schedule. */

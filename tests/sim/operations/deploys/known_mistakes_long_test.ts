@@ -71,50 +71,19 @@ Deno.test("a fleet file that drops a target needs -force, or a target of all mem
   await run("apply fleet.json -force");
 });
 
-Deno.test("an omitted variable that the role still uses needs -force", async () => {
+Deno.test("an omitted -vars whose variables the role still uses needs -force", async () => {
   for (const send of ["deploy app.json", "schedule add app -file app.json -every 1m -wait"]) {
     using lab = await startHosts(1);
     const { files, run } = lab;
     files["app.json"] = { defaults: { db: "test" }, ...role("{{vars.db}}") };
-    await run(`${send} -nodes n0 -var db=live`);
-    assertMatch(await run(send, send.startsWith("deploy") ? 1 : 2), /repeat -var db=/);
+    files["values.json"] = { db: "live" };
+    await run(`${send} -nodes n0 -vars values.json`);
+    assertMatch(await run(send, send.startsWith("deploy") ? 1 : 2), /repeat its -vars/);
     assertEquals(lab.texts(PATH), ["live"]);
-    await run(`${send} -force`);
-    files["app.json"] = { defaults: { db: "next" }, ...role("{{vars.db}}") };
-    await run(send);
-    await run(`${send} -var db=live`);
-    files["app.json"] = role("plain");
-    await run(send);
+    files["values.json"] = { other: 1 };
+    await run(`${send} -vars values.json`);
+    assertEquals(lab.texts(PATH), ["test"]);
   }
-});
-
-Deno.test("-var overrides a fleet file, whose next deploy must repeat it or force it", async () => {
-  using lab = await startHosts(1);
-  const { files, run } = lab;
-  files["app.json"] = role("{{vars.tag}}");
-  files["other.json"] = { motd: managed("/srv/motd", "plain") };
-  files["fleet.json"] = {
-    name: "site",
-    schedules: {
-      app: { file: "app.json", every: "1m", var: { tag: "old" } },
-      other: { file: "other.json", every: "1m" },
-    },
-  };
-  assertMatch(
-    await run("deploy fleet.json -var tga=new", 2),
-    /no schedule of fleet.json uses vars.tga/,
-  );
-  for (const file of ["fleet.json", "app.json"]) {
-    await run(`deploy ${file} -var tag=new`);
-    assertMatch(await run("deploy fleet.json", 1), /would replace by "old": repeat -var tag=/);
-    assertEquals(lab.texts(PATH), ["new"]);
-    await run("plan fleet.json -var tag=new -strict");
-    await run("deploy fleet.json -force");
-    assertEquals(lab.texts(PATH), ["old"]);
-  }
-  files["app.json"] = { conf: { ...managed(PATH, "{{vars.tag}}"), secret: true, mode: "0600" } };
-  await run("deploy fleet.json -var tag=new");
-  assertMatch(await run("plan fleet.json"), /would replace by its own value/);
 });
 
 Deno.test("plans and deployments name the changed variables, and show no secret value", async () => {

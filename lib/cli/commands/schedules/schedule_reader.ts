@@ -1,0 +1,188 @@
+/**
+ * Renders one schedule from its files, with the values of `-var` that are given or that the cluster keeps for it.
+ * @module
+ */
+import { CheckFileError, UsageError } from "../../../base/errors.ts";
+import { type ValueSource, withSource } from "../../../base/flag_errors.ts";
+import { quoteWord } from "../../../base/quote.ts";
+import type { GivenVariables, LoadOptions } from "../../../checks/language/files/load.ts";
+import type { Check } from "../../../model/check.ts";
+import type { KeptVariableRecord } from "../../../model/views/records/plan_records.ts";
+import { decodeVersions, listDefinitions } from "../../../operations/schedules/versions.ts";
+import { describeKeptVariable } from "../../../model/views/variable_changes.ts";
+import { printLine } from "../../schedule_output.ts";
+import { warn } from "../../safety_checks.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
+import { deriveContext } from "../derived_context.ts";
+import { findRecordedOrigin, isOfFleet } from "./origins.ts";
+import { OverrideChoice } from "./override_choice.ts";
+import { draftOf } from "./schedule_draft.ts";
+import type { ClusterFacts, Draft } from "./schedule_plan.ts";
+import { NO_OVERRIDES, readOverrides } from "./stored_overrides.ts";
+
+/** A schedule of a file, with its checks. */
+export interface Wanted {
+  /** A context whose settings come from the keys of this schedule. */
+  readonly context: ContextWith<"rollout">;
+  /** For messages. */
+  readonly place: ValueSource;
+  readonly draft: Draft;
+  readonly variables?: GivenVariables | undefined;
+  /** The values of an earlier `-var` that stay. */
+  readonly kept?: readonly KeptVariableRecord[] | undefined;
+  /** What it was rendered for; absent for a stored version. */
+  readonly source?: ScheduleSource | undefined;
+  /** As in `DeploymentStep`. */
+  readonly restoredKey?: string | undefined;
+}
+
+/** A schedule to render. */
+export interface ScheduleSource {
+  readonly name: string;
+  readonly place: ValueSource;
+  /** Without it, no stored value is kept. */
+  readonly cluster?: ClusterFacts | undefined;
+  /** For a schedule of a fleet file: its key `var`, and what all its schedules share. */
+  readonly fleet?: Pick<LoadOptions, "variables" | "sharedVariables">;
+}
+
+/** Reads the checks of one schedule. Errors are handled as in `draftOf`. */
+export async function readSchedule(
+  context: ContextWith<"variables" | "unsetVariables">,
+  source: ScheduleSource,
+): Promise<Wanted | undefined> {
+  const { name, place, cluster, fleet } = source;
+  const given = context.settings.variables ?? {};
+  const { unsetVariables: unset = [] } = context.settings;
+  const both = unset.find((each) => Object.hasOwn(given, each));
+  if (both !== undefined) {
+    throw new UsageError(`flags -var and -unset-var both name ${quoteWord(both)}: leave one out`);
+  }
+  const replaced = [...Object.keys(given), ...unset];
+  const stored = cluster ? await readOverrides(context, name, { cluster, replaced }) : NO_OVERRIDES;
+  const last = cluster && findRecordedOrigin(cluster, name);
+  const setByFleet = !fleet && isOfFleet(last) ? last.variables : [];
+  let variables: GivenVariables | undefined;
+  let choice: OverrideChoice | undefined;
+  const loadChecks = async (asked: LoadOptions): Promise<readonly Check[]> => {
+    const options = { ...asked, variables: undefined, ...fleet };
+    const kind = fleet ? "fleet" : "role";
+    choice = new OverrideChoice(context, { name, kind, stored, given, setByFleet, options });
+    await choice.prepare();
+    if (choice.uncompared === "all") return stored.definition!.checks;
+    const overrides = choice.values;
+    return await context.loadChecks({
+      ...options,
+      overrides,
+      optionalVariables: Object.keys(overrides).filter((it) => fleet || !Object.hasOwn(given, it)),
+      onVariables: (each) => {
+        variables = each;
+      },
+    }).catch((error) => {
+      if (!(error instanceof CheckFileError) || stored.definition === undefined) throw error;
+      return acceptStoredMistakes(choice!, error);
+    });
+  };
+  const draft = await draftOf(deriveContext(context, { loadChecks }), name);
+  if (draft === undefined || choice === undefined) return undefined;
+  const overrides = await choice.listOverrides(draft.checks, variables);
+  const { hidden, uncompared } = choice;
+  if (hidden.length > 0) warnOfHidden(context, name, choice);
+  const keptNames = [...overrides.map((it) => it.name), ...hidden]
+    .filter((each) => !Object.hasOwn(given, each));
+  return {
+    context,
+    place,
+    source,
+    variables,
+    draft: {
+      ...draft,
+      overrides,
+      storedOverrides: stored.known,
+      ...hidden.length > 0 && { uncompared: uncompared === "all" ? [] : uncompared },
+    },
+    kept: keptNames.map((each) =>
+      hidden.includes(each) ? { name: each } : describeKept(each, variables)
+    ),
+  };
+}
+
+/**
+ * Renders a schedule again if another deployment has changed it since, and either has values of `-var`. Otherwise a
+ * command that has waited for a release would take it back. Raises `UsageError`.
+ */
+export async function refreshSchedule(wanted: Wanted, cluster: ClusterFacts): Promise<Wanted> {
+  const { context, source, draft: { name, overrides } } = wanted;
+  if (source?.cluster === undefined) return wanted;
+  const [before, now] = [source.cluster, cluster].map((it) => it.entries.get(name)?.entry);
+  if (before?.hash === now?.hash) return wanted;
+  const stored = now?.value ? listDefinitions(decodeVersions(now.value)) : [];
+  if (!overrides?.length && stored.every((it) => it.overrides?.length === 0)) return wanted;
+  const quiet = deriveContext(context, {
+    loadChecks: (options) => context.loadChecks({ ...options, warn: undefined }),
+  });
+  const read = await withSource(source.place, () => readSchedule(quiet, { ...source, cluster }));
+  if (read !== undefined) return { ...read, context };
+  throw new UsageError(`schedule ${name} has changed meanwhile: repeat the command`);
+}
+
+/** For a command without a plan: prints the values of an earlier `-var` that stay. */
+export function printKept(context: CommandContext, { draft, kept = [] }: Wanted): void {
+  for (const each of kept) {
+    printLine(context, `schedule ${draft.name} ${describeKeptVariable(each)}`);
+  }
+}
+
+/** Raises `UsageError` for a name of `-unset-var` that is probably mistyped. To repeat the flag is no mistake. */
+export function checkUnsetNames(
+  { settings }: ContextWith<"unsetVariables">,
+  wanted: readonly Wanted[],
+): void {
+  const isKnown = (name: string) =>
+    wanted.some(({ variables, draft: { storedOverrides, uncompared } }) =>
+      variables?.used.has(name) || storedOverrides?.some((it) => it.name === name) || uncompared
+    );
+  const unknown = settings.unsetVariables?.find((name) => !isKnown(name));
+  if (unknown === undefined) return;
+  throw new UsageError(
+    `no schedule keeps or uses vars.${unknown}: leave out -unset-var ${unknown}, or correct it`,
+  );
+}
+
+/** Resolves with the checks if `error` has only known mistakes that are stored already. Rejects with the others. */
+async function acceptStoredMistakes(
+  choice: OverrideChoice,
+  error: CheckFileError,
+): Promise<readonly Check[]> {
+  const { checks } = await choice.tryLoad(choice.values);
+  if (checks === undefined) throw error;
+  const changed = choice.listChanged(checks);
+  const isStored = (check: string | undefined) =>
+    changed.size === 0 || (!changed.has(check) && checks.some(({ name }) => name === check));
+  const problems = error.problems.filter(({ check }) => !isStored(check));
+  if (problems.length === 0) return checks;
+  throw new CheckFileError(error.message, { problems });
+}
+
+function describeKept(name: string, variables: GivenVariables | undefined): KeptVariableRecord {
+  const value = variables?.listValues().find((it) => it.name === name)?.shown;
+  const own = variables?.findOwnValue(name);
+  return {
+    name,
+    ...value !== undefined && { value },
+    ...value !== undefined && own?.shown !== undefined && { overrides: own.shown },
+  };
+}
+
+function warnOfHidden(
+  context: CommandContext,
+  name: string,
+  { hidden, uncompared }: OverrideChoice,
+): void {
+  const what = uncompared === "all" ? "its checks are" : "what depends on them is";
+  const flags = hidden.map((each) => `-var ${quoteWord(each)}=VALUE`).join(" ");
+  warn(
+    context,
+    `schedule ${name} keeps values that only admin reads, so ${what} not compared: give ${flags}`,
+  );
+}
