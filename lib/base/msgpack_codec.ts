@@ -24,8 +24,8 @@ import { freeBytes } from "./free_bytes.ts";
 
 export type { ValueMap, ValueType };
 
-/** Encodes and decodes values of one type. */
-export interface Codec<T> {
+/** Encodes and decodes values of one type. `M` is the type of its mark, or of the marks of all its fields. */
+export interface Codec<T, M = unknown> {
   /** Converts a value to a MessagePack value. */
   encode(value: T): ValueType;
   /**
@@ -33,22 +33,24 @@ export interface Codec<T> {
    * `at`.
    */
   decode(value: unknown, at: string): T;
-  /** The properties of its object, of all its variants, or of its items; absent if it has none. */
+  /** The properties of its object, of all its variants without their tag, or of its items; absent if it has none. */
   readonly properties?: readonly { readonly key: string; readonly codec: Codec<unknown> }[];
   /** Set by `trailing`. */
   readonly isTrailing?: boolean;
   /** Set by `encodedAs`. */
   readonly mapKey?: string;
+  /** A note for code that walks `properties`, such as who may read the field. Wrappers keep it. */
+  readonly mark?: M;
 }
 
 /** The type of the values of a codec. */
 export type Decoded<C> = C extends Codec<infer T> ? T : never;
 
 /** The codecs of all properties of `T`, by property name. */
-export type Fields<T> = { readonly [K in keyof Required<T>]: Codec<T[K]> };
+export type Fields<T, M = unknown> = { readonly [K in keyof Required<T>]: Codec<T[K], M> };
 
 /** The codecs of fields, by their names. */
-export type Codecs = Readonly<Record<string, Codec<unknown>>>;
+export type Codecs<M = unknown> = Readonly<Record<string, Codec<unknown, M>>>;
 
 /** The object that codecs of fields decode. A field that may be undefined is optional. */
 export type Values<F> = Joined<
@@ -62,6 +64,12 @@ type Joined<T> = { [K in keyof T]: T[K] };
 /** `Declared` if a type argument or the context names the object's type `T`, and else `Derived`. */
 export type IfDeclared<T, Declared, Derived> = [keyof T] extends [never] ? Derived : Declared;
 
+/** The codec of an object with the declared type `T` and marks `M`, or else with the fields `F`. */
+export type ObjectCodec<T, M, F extends Codecs> = Codec<
+  IfDeclared<T, T, Values<F>>,
+  IfDeclared<T, M, Exclude<F[keyof F]["mark"], undefined>>
+>;
+
 /** The variant of the union `T` whose tag `K` is `V`. */
 export type Variant<T, K extends keyof T, V> = T extends unknown ? V extends T[K] ? T : never
   : never;
@@ -70,8 +78,8 @@ export type Variant<T, K extends keyof T, V> = T extends unknown ? V extends T[K
  * The codecs of the properties of each variant of a union, except its tag `K`, by the value of the
  * tag.
  */
-export type Variants<T, K extends keyof T> = {
-  readonly [V in T[K] & string]: Fields<Omit<Variant<T, K, V>, K>>;
+export type Variants<T, K extends keyof T, M = unknown> = {
+  readonly [V in T[K] & string]: Fields<Omit<Variant<T, K, V>, K>, M>;
 };
 
 /** Maximum characters of a map key from a sender that an error quotes. */
@@ -191,10 +199,17 @@ export function oneOf<const T extends string>(choices: readonly T[]): Codec<T> {
   });
 }
 
+/** What a wrapper keeps of the codec that it wraps. */
+function describe<M>(
+  { properties, mark }: Codec<unknown, M>,
+): Pick<Codec<unknown, M>, "properties" | "mark"> {
+  return { properties, mark };
+}
+
 /** An optional value; `undefined` is encoded as nil. */
-export function optional<T>(codec: Codec<T>): Codec<T | undefined> {
+export function optional<T, M = unknown>(codec: Codec<T, M>): Codec<T | undefined, M> {
   return {
-    properties: codec.properties,
+    ...describe(codec),
     encode: (value) => value === undefined ? null : codec.encode(value),
     decode: (value, at) =>
       value === undefined || value === null ? undefined : codec.decode(value, at),
@@ -202,7 +217,7 @@ export function optional<T>(codec: Codec<T>): Codec<T | undefined> {
 }
 
 /** Like `optional`, for the last item of a row. If the value is absent, the row ends before it. */
-export function trailing<T>(codec: Codec<T>): Codec<T | undefined> {
+export function trailing<T, M = unknown>(codec: Codec<T, M>): Codec<T | undefined, M> {
   return { ...optional(codec), isTrailing: true };
 }
 
@@ -210,14 +225,17 @@ export function trailing<T>(codec: Codec<T>): Codec<T | undefined> {
  * For a property of a record whose key on the wire or on disk differs from its name, because a release has
  * used that key: `record({ fixed: encodedAs("mended", list(TEXT)) })`.
  */
-export function encodedAs<T>(mapKey: string, codec: Codec<T>): Codec<T> {
+export function encodedAs<T, M = unknown>(mapKey: string, codec: Codec<T, M>): Codec<T, M> {
   return { ...codec, mapKey };
 }
 
 /** A codec with a further check: `check` returns the decoded value, or raises `WireError`. */
-export function checked<T>(codec: Codec<T>, check: (value: T, at: string) => T): Codec<T> {
+export function checked<T, M = unknown>(
+  codec: Codec<T, M>,
+  check: (value: T, at: string) => T,
+): Codec<T, M> {
   return {
-    properties: codec.properties,
+    ...describe(codec),
     encode: (value) => codec.encode(value),
     decode: (value, at) => check(codec.decode(value, at), at),
   };
@@ -227,21 +245,21 @@ export function checked<T>(codec: Codec<T>, check: (value: T, at: string) => T):
  * A value that is encoded as another type: `write` converts it before encoding, `read` converts it
  * back.
  */
-export function mapped<T, U>(
-  codec: Codec<U>,
+export function mapped<T, U, M = unknown>(
+  codec: Codec<U, M>,
   options: { readonly write: (value: T) => U; readonly read: (value: U, at: string) => T },
-): Codec<T> {
+): Codec<T, M> {
   return {
-    properties: codec.properties,
+    ...describe(codec),
     encode: (value) => codec.encode(options.write(value)),
     decode: (value, at) => options.read(codec.decode(value, at), at),
   };
 }
 
 /** An array of at most `max` values of one type (default: no maximum). */
-export function list<T>(codec: Codec<T>, max = Infinity): Codec<readonly T[]> {
+export function list<T, M = unknown>(codec: Codec<T, M>, max = Infinity): Codec<readonly T[], M> {
   return {
-    properties: codec.properties,
+    ...describe(codec),
     encode: (values) => values.map((value) => codec.encode(value)),
     decode: (value, at) => {
       if (!Array.isArray(value)) throw malformed(at, "a list");
@@ -284,9 +302,9 @@ export function dictionary<T>(codec: Codec<T>): Codec<Readonly<Record<string, T>
  * are ignored, so that a later version may add some. The object's type is derived from `fields`. If
  * it is declared elsewhere, `fields` must have a codec for each of its properties.
  */
-export function record<T extends object = object, F extends Codecs = Codecs>(
-  fields: IfDeclared<T, NoInfer<Fields<T>>, F>,
-): Codec<IfDeclared<T, T, Values<F>>>;
+export function record<T extends object = object, M = unknown, F extends Codecs = Codecs>(
+  fields: IfDeclared<T, NoInfer<Fields<T, M>>, F>,
+): ObjectCodec<T, M, F>;
 export function record<T extends object>(fields: Fields<T>): Codec<T> {
   const entries = entriesOf(fields);
   return {
@@ -310,9 +328,9 @@ export function record<T extends object>(fields: Fields<T>): Codec<T> {
  * An object, encoded as an array of its properties in the order of `fields`. Further items are
  * ignored, so that a later version may append some.
  */
-export function row<T extends object = object, F extends Codecs = Codecs>(
-  fields: IfDeclared<T, NoInfer<Fields<T>>, F>,
-): Codec<IfDeclared<T, T, Values<F>>>;
+export function row<T extends object = object, M = unknown, F extends Codecs = Codecs>(
+  fields: IfDeclared<T, NoInfer<Fields<T, M>>, F>,
+): ObjectCodec<T, M, F>;
 export function row<T extends object>(fields: Fields<T>): Codec<T> {
   const entries = entriesOf(fields);
   return {
@@ -330,16 +348,16 @@ export function row<T extends object>(fields: Fields<T>): Codec<T> {
 }
 
 /** A union of objects, each encoded as a map; the property `key` is the tag of the variant. */
-export function tagged<T extends object, K extends keyof T & string>(
+export function tagged<T extends object, K extends keyof T & string, M = unknown>(
   key: K,
-  variants: Variants<T, K>,
-): Codec<T> {
+  variants: Variants<T, K, M>,
+): Codec<T, M> {
   const codecs = variantCodecs<T>(
     variants,
     (tag, fields) => record({ [key]: oneOf([tag]), ...fields }),
   );
   return {
-    properties: propertiesOf(codecs),
+    properties: propertiesOf(codecs, key),
     encode: (value) => codecOf(codecs, value[key]).encode(value),
     decode: (value, at) => {
       const codec = codecs.get(own(mapOf(value, at), key));
@@ -350,16 +368,16 @@ export function tagged<T extends object, K extends keyof T & string>(
 }
 
 /** A union of objects, each encoded as an array; the first item is the tag, the property `key`. */
-export function taggedRow<T extends object, K extends keyof T & string>(
+export function taggedRow<T extends object, K extends keyof T & string, M = unknown>(
   key: K,
-  variants: Variants<T, K>,
-): Codec<T> {
+  variants: Variants<T, K, M>,
+): Codec<T, M> {
   const codecs = variantCodecs<T>(
     variants,
     (tag, fields) => row({ [key]: oneOf([tag]), ...fields }),
   );
   return {
-    properties: propertiesOf(codecs),
+    properties: propertiesOf(codecs, key),
     encode: (value) => codecOf(codecs, value[key]).encode(value),
     decode: (value, at) => {
       if (!Array.isArray(value)) throw malformed(at, "an array");
@@ -377,9 +395,12 @@ const UNKNOWN_TAG_MAX_LENGTH = 32;
  * Wraps a `taggedRow` so that later versions may add variants. For an unknown variant, `read` gets its quoted
  * tag and returns the value to use.
  */
-export function tolerant<T>(codec: Codec<T>, read: (tag: string) => T): Codec<T> {
+export function tolerant<T, M = unknown>(
+  codec: Codec<T, M>,
+  read: (tag: string) => T,
+): Codec<T, M> {
   return {
-    properties: codec.properties,
+    ...describe(codec),
     encode: (value) => codec.encode(value),
     decode: (value, at) => {
       try {
@@ -394,8 +415,13 @@ export function tolerant<T>(codec: Codec<T>, read: (tag: string) => T): Codec<T>
   };
 }
 
-function propertiesOf<T>(variants: ReadonlyMap<unknown, Codec<T>>): Codec<T>["properties"] {
-  return [...variants.values()].flatMap(({ properties = [] }) => properties);
+function propertiesOf<T>(
+  variants: ReadonlyMap<unknown, Codec<T>>,
+  tag: string,
+): Codec<T>["properties"] {
+  return [...variants.values()].flatMap(({ properties = [] }) => properties).filter(({ key }) =>
+    key !== tag
+  );
 }
 
 function unknownTag(at: string, codecs: ReadonlyMap<unknown, unknown>): WireError {

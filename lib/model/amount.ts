@@ -4,6 +4,7 @@
  */
 import { UsageError } from "../base/errors.ts";
 import { checked, type Codec, count, malformed, number, tagged } from "../base/msgpack_codec.ts";
+import { open, type Visibility } from "./visibility.ts";
 
 /** A number of members, at least 1, or a percentage above 0 and at most 100, rounded up to whole members. */
 export type Amount =
@@ -33,9 +34,9 @@ export function resolveAmount(amount: Amount, total: number): number {
 }
 
 /** An amount as it travels in a request. */
-export const AMOUNT: Codec<Amount> = tagged<Amount, "type">("type", {
-  count: { count: checked(count(), (value, at) => inRange(value, { at, max: Infinity })) },
-  percent: { percent: checked(number, (value, at) => inRange(value, { at, max: 100 })) },
+export const AMOUNT = tagged<Amount, "type", Visibility>("type", {
+  count: { count: open(checked(count(), (value, at) => inRange(value, { at, max: Infinity }))) },
+  percent: { percent: open(checked(number, (value, at) => inRange(value, { at, max: 100 }))) },
 });
 
 /** A percentage from 0 to 100. */

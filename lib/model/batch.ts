@@ -37,6 +37,7 @@ import { BATCH_ID } from "./id_codec.ts";
 import { PRECEDENCE, type Precedence } from "./precedence.ts";
 import { SENDER, type Sender } from "./sender.ts";
 import { TARGET, type Target } from "./target.ts";
+import { open, type Visibility } from "./visibility.ts";
 
 /** The fields that the issuer sets once, and that the signature covers. */
 export interface BatchContent {
@@ -97,10 +98,10 @@ const PORT_MAX = 65_535;
 const IP_MAX_BYTES = 16;
 
 /** An IP address and a port from 1 to 65535. */
-export const ADDRESS: Codec<Address> = mapped(
-  row<{ ip: Uint8Array; port: number }>({
-    ip: bytes({ max: IP_MAX_BYTES }),
-    port: count(PORT_MAX),
+export const ADDRESS: Codec<Address, Visibility> = mapped(
+  row<{ ip: Uint8Array; port: number }, Visibility>({
+    ip: open(bytes({ max: IP_MAX_BYTES })),
+    port: open(count(PORT_MAX)),
   }),
   {
     write: ({ host, port }) => ({ ip: ipToBytes(host), port }),

@@ -4,6 +4,7 @@
  * @module
  */
 import { type Codec, count, type Decoded, optional, row, text } from "../base/msgpack_codec.ts";
+import { open } from "./visibility.ts";
 
 /** The longest time of `-drain` and of `-healthy-timeout`. */
 export const GUARD_MAX_MS: number = 24 * 3_600_000;
@@ -26,9 +27,9 @@ export type Guard = Decoded<typeof GUARD>;
 /** A guard as it travels in a body. */
 export const GUARD = row({
   /** The schedule that it must pass after the change; see `healthSchedules`. */
-  schedule: GUARD_SCHEDULE,
+  schedule: open(GUARD_SCHEDULE),
   /** The time that the member has to pass that schedule. */
-  timeoutMs: count(GUARD_MAX_MS),
+  timeoutMs: open(count(GUARD_MAX_MS)),
   /** How long it is drained before the change; absent if it is not drained. */
-  drainMs: optional(count(GUARD_MAX_MS)),
+  drainMs: open(optional(count(GUARD_MAX_MS))),
 });

@@ -37,6 +37,7 @@ import {
 import { CHECK_RESULT, OUTCOME } from "./check_codec.ts";
 import { FINGERPRINT, type KeyListing, KEYS_LISTED_MAX } from "./key_operation.ts";
 import { cutAction } from "./action_line.ts";
+import { open, type Visibility } from "./visibility.ts";
 
 /**
  * What a node reports:
@@ -58,17 +59,17 @@ export type Report =
 export const NOTE_MAX_BYTES = 256;
 
 /** A report as it travels. */
-export const REPORT: Codec<Report> = tolerant(
-  taggedRow<Report, "type">("type", {
+export const REPORT: Codec<Report, Visibility> = tolerant(
+  taggedRow<Report, "type", Visibility>("type", {
     checks: {
       results: list(CHECK_RESULT, CHECKS_MAX),
-      notes: optional(list(text({ max: NOTE_MAX_BYTES }), REPORT_NOTES_MAX)),
+      notes: open(optional(list(text({ max: NOTE_MAX_BYTES }), REPORT_NOTES_MAX))),
     },
     keys: {
       outcome: OUTCOME,
-      listing: optional(row<KeyListing>({
-        primary: FINGERPRINT,
-        held: list(FINGERPRINT, KEYS_LISTED_MAX),
+      listing: optional(row<KeyListing, Visibility>({
+        primary: open(FINGERPRINT),
+        held: open(list(FINGERPRINT, KEYS_LISTED_MAX)),
       })),
     },
     batch: { outcome: OUTCOME },

@@ -15,13 +15,14 @@ import {
   type IfDeclared,
   list,
   malformed,
+  type ObjectCodec,
   optional,
   row,
   taggedRow,
   text,
-  type Values,
 } from "../base/msgpack_codec.ts";
 import { AMOUNT } from "./amount.ts";
+import { open, type Visibility } from "./visibility.ts";
 
 /** When a schedule runs. `zone` is a name of the IANA database. */
 export type Timing =
@@ -58,9 +59,9 @@ export function between(least: number, most: number): Codec<number> {
  * A row that refuses unknown items, so that a node never runs a schedule while ignoring a setting of a later
  * release.
  */
-export function exactRow<T extends object = object, F extends Codecs = Codecs>(
-  fields: IfDeclared<T, NoInfer<Fields<T>>, F>,
-): Codec<IfDeclared<T, T, Values<F>>>;
+export function exactRow<T extends object = object, M = unknown, F extends Codecs = Codecs>(
+  fields: IfDeclared<T, NoInfer<Fields<T, M>>, F>,
+): ObjectCodec<T, M, F>;
 export function exactRow(fields: Codecs): Codec<object> {
   const codec = row(fields);
   return {
@@ -81,12 +82,12 @@ export const REPAIR_LIMITS = checked(
     /** Members that may repair at once. Default: all. */
     maxRepairing: optional(AMOUNT),
     /** Repairs of one check on one member within `repairWindowMs`. */
-    maxRepairs: between(1, SCHEDULE_COUNT_MAX),
-    repairWindowMs: between(EVERY_MIN_MS, EVERY_MAX_MS),
+    maxRepairs: open(between(1, SCHEDULE_COUNT_MAX)),
+    repairWindowMs: open(between(EVERY_MIN_MS, EVERY_MAX_MS)),
     /** All repairs halt when repairs have failed on this many members. Default: they never halt. */
-    maxFailures: optional(between(1, SCHEDULE_COUNT_MAX)),
+    maxFailures: open(optional(between(1, SCHEDULE_COUNT_MAX))),
     /** The voters that enforce `maxRepairing` and `maxFailures`; empty if neither is set. */
-    arbiters: list(MEMBER, VOTERS_MAX),
+    arbiters: open(list(MEMBER, VOTERS_MAX)),
   }),
   (limits, at) => {
     const { arbiters } = limits;
@@ -101,11 +102,11 @@ export const REPAIR_LIMITS = checked(
 );
 
 /** When a schedule runs. */
-export const TIMING: Codec<Timing> = taggedRow<Timing, "type">("type", {
-  every: { everyMs: between(EVERY_MIN_MS, EVERY_MAX_MS) },
+export const TIMING = taggedRow<Timing, "type", Visibility>("type", {
+  every: { everyMs: open(between(EVERY_MIN_MS, EVERY_MAX_MS)) },
   cron: {
-    cron: text({ min: 1, max: CRON_MAX_BYTES }),
-    zone: text({ min: 1, max: CRON_MAX_BYTES }),
+    cron: open(text({ min: 1, max: CRON_MAX_BYTES })),
+    zone: open(text({ min: 1, max: CRON_MAX_BYTES })),
   },
 });
 

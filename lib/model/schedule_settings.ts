@@ -16,6 +16,7 @@ import {
   TIMING,
   type Timing,
 } from "./schedule_codec.ts";
+import { open, type Visibility } from "./visibility.ts";
 
 /** What an operator sets of a schedule, besides its checks. */
 export interface ScheduleSettings {
@@ -41,7 +42,7 @@ export interface ScheduleSettings {
 interface Setting<T> {
   /** Its index in a stored definition. An index never changes; a new setting takes the next one. */
   readonly at: number;
-  readonly codec: Codec<T>;
+  readonly codec: Codec<T, Visibility>;
   /**
    * Whether the members of a stage use the new value. Otherwise all members switch to it when the roll-out
    * ends.
@@ -75,7 +76,7 @@ const SETTINGS: { readonly [K in Key]-?: Setting<ScheduleSettings[K]> } = {
   },
   job: {
     at: 8,
-    codec: optional(boolean),
+    codec: open(optional(boolean)),
     isStaged: false,
     flags: (job) => ({ job }),
     record: () => ({ job: true }),
@@ -123,7 +124,7 @@ const SETTINGS: { readonly [K in Key]-?: Setting<ScheduleSettings[K]> } = {
   },
   alertAfter: {
     at: 3,
-    codec: between(1, SCHEDULE_COUNT_MAX),
+    codec: open(between(1, SCHEDULE_COUNT_MAX)),
     isStaged: false,
     flags: (runs) => ({ "alert-after": runs }),
     record: (runs) => ({ alert_after: runs }),
@@ -149,7 +150,7 @@ const LIST = Object.entries(SETTINGS) as [Key, Setting<unknown>][];
 /** The codecs of the settings, by their keys. */
 export const SETTINGS_FIELDS = Object.fromEntries(
   LIST.map(([key, { codec }]) => [key, codec]),
-) as Fields<ScheduleSettings>;
+) as Fields<ScheduleSettings, Visibility>;
 
 /** The fields of a stored definition, in their order. */
 export function storedFields<C>(checks: Codec<C>): Fields<ScheduleSettings & { checks: C }> {

@@ -3,15 +3,8 @@
  * @module
  */
 import { COMMENT_MAX_BYTES, NAME_MAX_BYTES } from "../base/limits.ts";
-import {
-  boolean,
-  type Codec,
-  count,
-  type Decoded,
-  optional,
-  record,
-  text,
-} from "../base/msgpack_codec.ts";
+import { boolean, count, type Decoded, optional, record, text } from "../base/msgpack_codec.ts";
+import { open, type Visibility } from "./visibility.ts";
 
 /** Who changed a replicated entry, such as a schedule. */
 export interface Author extends Omit<Sender, "file" | "plan"> {
@@ -27,19 +20,19 @@ export type Sender = Decoded<typeof SENDER>;
 /** A sender as it travels in an order and in a batch. A map, so that fields can be added. */
 export const SENDER = record({
   /** The local user who ran `gcheck`, as `gcheck` states it. */
-  user: NAME,
+  user: open(NAME),
   /** The name of the token that the origin has verified; absent for the daemon's own token. */
-  token: NAME,
+  token: open(NAME),
   /** The names of the check files of `gcheck check`, without their folders, as `gcheck` states them. */
-  file: NAME,
+  file: open(NAME),
   /** Set on the dry runs of a plan, which lists for people leave out, and only their targets get. */
-  plan: optional(boolean),
+  plan: open(optional(boolean)),
 });
 
 /** An author in an entry and in replies. */
-export const AUTHOR: Codec<Author> = record<Author>({
-  user: NAME,
-  token: NAME,
-  atMs: count(8.64e15),
-  comment: optional(text({ max: COMMENT_MAX_BYTES })),
+export const AUTHOR = record<Author, Visibility>({
+  user: open(NAME),
+  token: open(NAME),
+  atMs: open(count(8.64e15)),
+  comment: open(optional(text({ max: COMMENT_MAX_BYTES }))),
 });

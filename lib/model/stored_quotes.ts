@@ -50,15 +50,15 @@ export function resemblesJournal(
 }
 
 /** Wraps the codec of a row with the field `marksQuotes`, which is about the text in `field`. */
-export function withQuoteMark<T extends object>(
+export function withQuoteMark<T extends object, M = unknown>(
   field: string,
-  codec: Codec<T & QuoteMark>,
-): Codec<T> {
+  codec: Codec<T & QuoteMark, M>,
+): Codec<T, M> {
   const readText = (value: object) => {
     const text = (value as Record<string, unknown>)[field];
     return typeof text === "string" && findServiceQuote(text) !== undefined ? text : undefined;
   };
-  return mapped<T, T & QuoteMark>(codec, {
+  return mapped<T, T & QuoteMark, M>(codec, {
     write: (value) => readText(value) === undefined ? value : { ...value, marksQuotes: true },
     read({ marksQuotes, ...value }) {
       const text = marksQuotes ? undefined : readText(value);

@@ -23,6 +23,7 @@ import {
   type TargetExpression,
 } from "./target_expression.ts";
 import { compareValues } from "./target_values.ts";
+import { open, type Visibility } from "./visibility.ts";
 
 /** The members that a batch is for. An absent field does not restrict. If both are given, both must match. */
 export interface Target {
@@ -47,16 +48,16 @@ export const NODE_PATTERNS: Codec<readonly string[]> = list(
 );
 
 /** A target as it travels in a batch and in a request. */
-export const TARGET: Codec<Target> = record<Target>({
-  where: optional(checked(text({ min: 1, max: TARGET_MAX_BYTES }), (where, at) => {
+export const TARGET = record<Target, Visibility>({
+  where: open(optional(checked(text({ min: 1, max: TARGET_MAX_BYTES }), (where, at) => {
     try {
       parseExpression(where);
       return where;
     } catch (error) {
       throw error instanceof UsageError ? malformed(at, `conditions: ${error.message}`) : error;
     }
-  })),
-  nodes: optional(NODE_PATTERNS),
+  }))),
+  nodes: open(optional(NODE_PATTERNS)),
 });
 
 /** Whether the target matches this member. Conditions that cannot be compiled match no member. */

@@ -5,7 +5,7 @@
  * Invariants:
  * - Requests from `gcheck` and from the HTTP API both go through `handle`, which checks the caller's role
  *   first.
- * - Replies to every role except `admin` pass through `ReplyFilter`, and `visibility.ts` declares every field
+ * - Replies to every role except `admin` pass through `ReplyFilter`, and the codecs say who may read each field
  *   of every reply.
  * - The sender of an unsigned batch is set from the caller's token. A signed batch must name that token.
  * - A new batch is confirmed with `accepted` only after it is stored. It continues if the client disconnects.

@@ -77,6 +77,7 @@ import {
   PUBLIC_KEYS,
   type TrustingMembers,
 } from "../../operations/security/key_survey.ts";
+import { admin, open, type Visibility } from "../../model/visibility.ts";
 
 /** The most names in `entriesOf`. A cluster cannot have that many schedules. */
 export const ENTRY_NAMES_MAX = 256;
@@ -472,13 +473,13 @@ export const REQUESTS = {
   identity: request({ role: "view", fields: {}, last: "identity" }),
 };
 
-/** The codecs of the fields of the replies, by their `type`. */
+/** The codecs of the fields of the replies, by their `type`. Each says who may read it. */
 export const REPLIES = {
   /** The batch is known to the daemon; in reply to `check`, it was issued. */
   accepted: {
-    batchId: BATCH_ID_TEXT,
+    batchId: open(BATCH_ID_TEXT),
     /** The names of the targeted members; `progress` may add members that join later. */
-    nodes: list(NODE_NAME),
+    nodes: open(list(NODE_NAME)),
     /** If `wait` is false: the members that cannot get the batch now; absent if there are none. */
     missing: optional(list(PROGRESS)),
     /**
@@ -487,7 +488,7 @@ export const REPLIES = {
      */
     state: optional(BATCH_STATE),
     /** For a new batch: the silences that block its repairs, and its members that are too old. */
-    warnings: optional(list(text({ max: REASON_MAX_BYTES }))),
+    warnings: open(optional(list(text({ max: REASON_MAX_BYTES })))),
   },
   /** The current progress of some members. */
   progress: { members: list(PROGRESS) },
@@ -495,60 +496,60 @@ export const REPLIES = {
   state: { state: BATCH_STATE },
   /** Consecutive lines of a member's command. */
   lines: {
-    node: NODE_NAME,
+    node: open(NODE_NAME),
     /** Number of lines before these that were left out. */
-    skipped: count(),
-    lines: LINES,
+    skipped: open(count()),
+    lines: admin(LINES),
     /** True if the command has ended, and none of its lines was left out. */
-    complete: boolean,
+    complete: open(boolean),
   },
   /** The next bytes of a member's file. */
   file_part: {
-    node: NODE_NAME,
+    node: admin(NODE_NAME),
     /** The size of the whole file; 0 if that is not known yet. */
-    sizeBytes: count(),
+    sizeBytes: admin(count()),
     /** Empty if the member is still reading. */
-    data: bytes({ max: FETCH_PART_BYTES }),
+    data: admin(bytes({ max: FETCH_PART_BYTES })),
     /** Whether the bytes are records of several files. */
-    isArchive: optional(boolean),
+    isArchive: admin(optional(boolean)),
   },
   /** The last reply about a member of a `fetch`. */
   file_end: {
-    node: NODE_NAME,
+    node: admin(NODE_NAME),
     /** A map of `status`, `reason`, and for a whole file `sha256` and `modifiedMs`. */
-    end: FETCH_END,
+    end: admin(FETCH_END),
   },
   /** The chunks that the client must send. */
   lacking_pieces: {
     /** Their positions in the offer, from 0. */
-    places: list(count(OFFERED_MAX), OFFERED_MAX),
+    places: admin(list(count(OFFERED_MAX), OFFERED_MAX)),
     /** The maximum size of the daemon's artifact cache. */
-    cacheBytes: count(),
+    cacheBytes: admin(count()),
   },
   /** The members that have started to download an artifact. */
   pulls: {
     /** Each member is an array of its name, the bytes that it has received, and the bytes that it needs. */
-    members: list(MEMBER_PULL),
+    members: admin(list(MEMBER_PULL)),
   },
   /** All members have reported or are unreached, or the daemon has sent all that it has. */
   settled: {},
   /** The position of the next batch in the order of batches that change hosts. */
   precedence: {
     /** For the content of the batch; absent if the daemon does not order batches. */
-    precedence: optional(PRECEDENCE),
+    precedence: admin(optional(PRECEDENCE)),
   },
   /** The batches that are remembered. */
   batches: {
     /** Newest first. */
     batches: list(BATCH_INFO),
     /** True if older ones are left out because the list is full. */
-    more: optional(boolean),
+    more: open(optional(boolean)),
   },
   /** One page of the member list, in no order. */
   members: {
     members: list(MEMBER_INFO),
     /** On the first page: the members that were forgotten only because they stayed down. */
-    expired: optional(list(FREE_TEXT)),
+    expired: open(optional(list(FREE_TEXT))),
   },
   /** One schedule: its settings, its state, and its checks in short. */
   schedule: { schedule: SCHEDULE_INFO },
@@ -557,18 +558,18 @@ export const REPLIES = {
     /** The members that run gossipcheck, in the order of their names. */
     members: list(MEMBER_STATUS),
     /** The collectors that answered. */
-    collectors: list(NODE_NAME),
+    collectors: open(list(NODE_NAME)),
     /** The peers of `-peers` that the daemon has not reached, if it is not in its cluster. */
-    unjoinedPeers: optional(list(FREE_TEXT)),
+    unjoinedPeers: open(optional(list(FREE_TEXT))),
     /**
      * With `brief`: the number of members that are not listed, and of their checks. Sum the values of all
      * pages.
      */
     passing: optional(PASSING_MEMBERS),
     /** On the first page: one line for each group of members that lack a secret for the same reason. */
-    secretGaps: optional(list(FREE_TEXT)),
+    secretGaps: open(optional(list(FREE_TEXT))),
     /** On the first page: the members that were forgotten only because they stayed down. */
-    expired: optional(list(FREE_TEXT)),
+    expired: open(optional(list(FREE_TEXT))),
     /** On the first page: what to correct in the setup of members. */
     notices: optional(list(NOTICE)),
   },
@@ -577,20 +578,20 @@ export const REPLIES = {
   /** The trusted keys of the members that require signatures, by their own word. */
   trusted_keys: {
     /** The members that trust the same keys, with those public keys. */
-    groups: list(
+    groups: admin(list(
       record<TrustingMembers>({
         members: list(NODE_NAME),
         keys: PUBLIC_KEYS,
         names: KEY_NAMES,
         limits: KEY_LIMITS,
       }),
-    ),
+    )),
     /** The members that are up, but have not answered. */
-    unanswered: list(NODE_NAME),
+    unanswered: admin(list(NODE_NAME)),
     /** Always empty. A client of 0.14.0 requires it. */
-    tooOld: list(NODE_NAME),
+    tooOld: admin(list(NODE_NAME)),
     /** The id of the cluster, which a list of keys names. */
-    cluster: optional(FREE_TEXT),
+    cluster: admin(optional(FREE_TEXT)),
   },
   /** The state of one schedule on a member. */
   run: { run: RUN_STATE },
@@ -599,64 +600,64 @@ export const REPLIES = {
     /** Oldest first. */
     events: list(EVENT),
     /** On the first page: the selected members whose events are missing. */
-    unanswered: list(NODE_NAME),
+    unanswered: open(list(NODE_NAME)),
     /** Whether older events were left out. */
-    more: boolean,
+    more: open(boolean),
   },
   /** One page of the replaced files. */
   replaced_files: {
     /** Oldest first. */
-    files: list(REPLACED_FILE),
+    files: admin(list(REPLACED_FILE)),
     /** On the first page: the selected members that do not answer. */
-    unanswered: list(NODE_NAME),
+    unanswered: admin(list(NODE_NAME)),
     /** Always empty. A client of 0.14.0 requires it. */
-    tooOld: list(NODE_NAME),
+    tooOld: admin(list(NODE_NAME)),
     /** Whether older files were left out. */
-    more: boolean,
+    more: admin(boolean),
   },
   /** One part of the file list of an artifact. */
-  list_part: { data: bytes({ max: CHUNK_BYTES }) },
+  list_part: { data: admin(bytes({ max: CHUNK_BYTES })) },
   /** Which other members have a copy of an artifact, so that it survives the loss of this daemon. */
   content_copies: {
     /** The other live members that are supposed to store a copy. */
-    holders: list(NODE_NAME),
+    holders: admin(list(NODE_NAME)),
     /** The members in `holders` that have the complete artifact. */
-    complete: list(NODE_NAME),
+    complete: admin(list(NODE_NAME)),
     /** Whether this daemon has it too. */
-    isHere: optional(boolean),
+    isHere: admin(optional(boolean)),
   },
   /** The availability in a period. */
   availability: {
     /** The start of the first step, in Unix milliseconds. */
-    fromMs: TIME,
+    fromMs: open(TIME),
     /**
      * For each step: the seconds spent as ok, warning, failing and unknown. A row without a check covers the
      * whole schedule.
      */
     rows: list(AVAILABILITY_ROW),
     /** The members that did not return their history. */
-    unanswered: list(NODE_NAME),
+    unanswered: open(list(NODE_NAME)),
   },
   /** One silence. */
   silence: { silence: SILENCE_INFO },
   /** The result for each receiver; none if the daemon has no such receiver. */
   notify_tested: {
-    tests: list(RECEIVER_TEST),
+    tests: admin(list(RECEIVER_TEST)),
     /** The matches that select nothing, and the checks and members that no receiver matches. */
-    warnings: optional(list(FREE_TEXT)),
+    warnings: admin(optional(list(FREE_TEXT))),
   },
   /** The newest version of a key. */
   entry: {
     /** The daemon's node: the writer of the next version. */
-    node: ENTRY_NAME,
+    node: open(ENTRY_NAME),
     /** Absent if the key was never written; without a value if it was removed. */
-    entry: optional(ENTRY),
+    entry: admin(optional(ENTRY), "definition"),
     /** Whether the daemon accepts a version that wins against all concurrent ones. */
-    mayOverrule: optional(boolean),
+    mayOverrule: open(optional(boolean)),
     /** True if private values of checks were replaced, as for every role but `admin`. */
-    hidden: optional(boolean),
+    hidden: open(optional(boolean)),
     /** The name of the client's token, for the author of the next version. */
-    token: optional(ENTRY_NAME),
+    token: open(optional(ENTRY_NAME)),
   },
   /** The entry is stored. */
   entry_put: {
@@ -678,55 +679,59 @@ export const REPLIES = {
   /** The result of `compare_secret`. */
   secret_compared: {
     /** Absent if no member has compared the value. */
-    isSame: optional(boolean),
+    isSame: admin(optional(boolean)),
   },
   /** A deployment, with its lease and the current entries of its schedules. */
-  deployment: { view: DEPLOYMENT_VIEW },
+  deployment: { view: admin(DEPLOYMENT_VIEW) },
   /** One deployment, as `gcheck deployments` shows it. */
   deployment_record: { record: DEPLOYMENT_RECORD },
   /** The report of one member. */
-  deployment_report: { answer: MEMBER_ANSWER },
+  deployment_report: { answer: admin(MEMBER_ANSWER) },
   /** The tokens that are not revoked, in the order of their names. */
-  tokens: { tokens: list(TOKEN_INFO) },
+  tokens: { tokens: admin(list(TOKEN_INFO)) },
   /** A link that logs in once. */
   login_link: {
     /** Contains a secret. */
-    url: text({ max: 4_096 }),
+    url: open(text({ max: 4_096 })),
     /** In Unix milliseconds. */
-    expiresAtMs: count(8.64e15),
+    expiresAtMs: open(count(8.64e15)),
     /** Where a program on the member reaches the web UI, which `url` may not say. */
-    listens: record({ host: text({ max: 255 }), port: count(65_535), tls: boolean }),
+    listens: record({
+      host: open(text({ max: 255 })),
+      port: open(count(65_535)),
+      tls: open(boolean),
+    }),
   },
   /** The cluster and the client, as the daemon knows them. */
   identity: {
     /**
      * The lowest session ids of the live members. Two daemons belong to the same cluster if they share some.
      */
-    sessions: list(FREE_TEXT),
+    sessions: open(list(FREE_TEXT)),
     /** The name of the client's token; absent for the daemon's own. */
-    token: optional(ENTRY_NAME),
-    role: ROLE,
+    token: open(optional(ENTRY_NAME)),
+    role: open(ROLE),
     /** Why the last attempt to join through a peer has failed, as long as the daemon has not joined. */
-    joinFailure: optional(FREE_TEXT),
+    joinFailure: open(optional(FREE_TEXT)),
   },
   /** The request was carried out. */
   done: {
     /** For `cancel`: why there was nothing to stop; absent if there was. */
     ended: optional(BATCH_END),
     /** For `cancel`: the node that collects the results, if it is another one. */
-    origin: optional(NODE_NAME),
+    origin: open(optional(NODE_NAME)),
   },
   /** The request cannot be carried out; the last reply. */
   error: {
-    code: ERROR_CODE,
+    code: open(ERROR_CODE),
     /** One line for the operator. */
-    message: FREE_TEXT,
+    message: open(FREE_TEXT),
     /**
      * `unsigned` or `unknown_member`, if that is the cause. A client ignores a kind that it does not know.
      */
-    kind: optional(FREE_TEXT),
+    kind: open(optional(FREE_TEXT)),
   },
-};
+} satisfies Readonly<Record<string, Codecs<Visibility>>>;
 
 function request<
   FieldCodecs extends Codecs,

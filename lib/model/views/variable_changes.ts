@@ -6,13 +6,18 @@ import { PATH_MAX_BYTES } from "../../base/limits.ts";
 import { type Codec, list, optional, record, text } from "../../base/msgpack_codec.ts";
 import { SHOWN_VALUE_MAX_BYTES, type VariableValue } from "../variable_values.ts";
 import type { KeptVariableRecord, VariableChangeRecord } from "./records/plan_records.ts";
+import { admin, open, type Visibility } from "../visibility.ts";
 
 const NAME = text({ max: PATH_MAX_BYTES });
 const SHOWN = optional(text({ max: SHOWN_VALUE_MAX_BYTES }));
 
 /** The changes in the record of a deployment, and in replies. */
-export const VARIABLE_CHANGES: Codec<readonly VariableChangeRecord[]> = list(
-  record<VariableChangeRecord>({ name: NAME, before: SHOWN, after: SHOWN }),
+export const VARIABLE_CHANGES: Codec<readonly VariableChangeRecord[], Visibility> = list(
+  record<VariableChangeRecord, Visibility>({
+    name: open(NAME),
+    before: admin(SHOWN),
+    after: admin(SHOWN),
+  }),
 );
 
 /** The variables that differ, by name. If one of the two values is not shown, neither is. */

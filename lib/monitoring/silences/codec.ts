@@ -29,6 +29,7 @@ import {
   type SilenceInfo,
   type Windows,
 } from "../../model/views/silence_model.ts";
+import { open, type Visibility } from "../../model/visibility.ts";
 
 const NAME = text({ min: 1, max: NAME_MAX_BYTES });
 const CHECK = text({ min: 1, max: CHECK_NAME_MAX_BYTES });
@@ -36,44 +37,48 @@ const CHECK = text({ min: 1, max: CHECK_NAME_MAX_BYTES });
 const TIME = count(8.64e15);
 
 /** The codecs of a silence. */
-export const SILENCE_FIELDS: Fields<Silence> = {
-  nodes: optional(NODE_PATTERNS),
-  schedule: optional(NAME),
-  check: optional(CHECK),
-  createdAtMs: TIME,
-  endsAtMs: TIME,
-  author: text({ max: NAME_MAX_BYTES }),
-  comment: text({ max: COMMENT_MAX_BYTES }),
+export const SILENCE_FIELDS: Fields<Silence, Visibility> = {
+  nodes: open(optional(NODE_PATTERNS)),
+  schedule: open(optional(NAME)),
+  check: open(optional(CHECK)),
+  createdAtMs: open(TIME),
+  endsAtMs: open(TIME),
+  author: open(text({ max: NAME_MAX_BYTES })),
+  comment: open(text({ max: COMMENT_MAX_BYTES })),
   // An older entry lacks the rest.
-  kind: optional(oneOf(SILENCE_KINDS)),
-  hold: optional(oneOf(HOLDS)),
-  target: optional(text({ min: 1, max: TARGET_MAX_BYTES })),
-  startsAtMs: optional(TIME),
+  kind: open(optional(oneOf(SILENCE_KINDS))),
+  hold: open(optional(oneOf(HOLDS))),
+  target: open(optional(text({ min: 1, max: TARGET_MAX_BYTES }))),
+  startsAtMs: open(optional(TIME)),
   windows: optional(
-    row<Windows>({ cron: text({ min: 1, max: 1_000 }), zone: NAME, durationMs: TIME }),
+    row<Windows, Visibility>({
+      cron: open(text({ min: 1, max: 1_000 })),
+      zone: open(NAME),
+      durationMs: open(TIME),
+    }),
   ),
-  problems: optional(list(row<AcknowledgedProblemRecord>({
-    schedule: optional(NAME),
-    check: optional(CHECK),
-    nodes: optional(list(NAME)),
-    severity: optional(oneOf(["warning"])),
+  problems: optional(list(row<AcknowledgedProblemRecord, Visibility>({
+    schedule: open(optional(NAME)),
+    check: open(optional(CHECK)),
+    nodes: open(optional(list(NAME))),
+    severity: open(optional(oneOf(["warning"]))),
   }))),
   // An entry without this accepts all parts.
-  parts: trailing(list(row<AcceptedPartsRecord>({
-    schedule: NAME,
-    check: CHECK,
-    names: list(text({ max: PART_NAMES_MAX_BYTES })),
-    nodes: optional(list(NAME)),
+  parts: trailing(list(row<AcceptedPartsRecord, Visibility>({
+    schedule: open(NAME),
+    check: open(CHECK),
+    names: open(list(text({ max: PART_NAMES_MAX_BYTES }))),
+    nodes: open(optional(list(NAME))),
   }))),
 };
 
 /** The codecs of a silence that a node has listed. */
-export const SILENCE_INFO_FIELDS: Fields<SilenceInfo> = {
-  id: NAME,
+export const SILENCE_INFO_FIELDS: Fields<SilenceInfo, Visibility> = {
+  id: open(NAME),
   ...SILENCE_FIELDS,
   // After some members have left a maintenance, this names all others.
-  nodes: optional(list(NAME)),
-  matched: optional(list(NAME)),
-  nextAtMs: optional(TIME),
-  untilMs: optional(TIME),
+  nodes: open(optional(list(NAME))),
+  matched: open(optional(list(NAME))),
+  nextAtMs: open(optional(TIME)),
+  untilMs: open(optional(TIME)),
 };

@@ -3,16 +3,7 @@
  * @module
  */
 import { PATH_MAX_BYTES } from "../../base/limits.ts";
-import {
-  boolean,
-  type Codec,
-  count,
-  list,
-  oneOf,
-  optional,
-  record,
-  text,
-} from "../../base/msgpack_codec.ts";
+import { boolean, count, list, oneOf, optional, record, text } from "../../base/msgpack_codec.ts";
 import { MEMBER, SCHEDULE_NAME } from "../../model/schedule_codec.ts";
 import type {
   DeploymentRecord,
@@ -21,21 +12,22 @@ import type {
 import { VARIABLE_CHANGES } from "../../model/views/variable_changes.ts";
 import { STAGE } from "./record.ts";
 import { DEPLOYMENT_REMARKS } from "./recovery.ts";
+import { admin, open, type Visibility } from "../../model/visibility.ts";
 
 const TEXT = text({ max: PATH_MAX_BYTES });
 
 /** A map with the fields of the JSON record. */
-export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecord>({
-  id: TEXT,
-  started_at: TEXT,
-  ended_at: optional(TEXT),
-  user: optional(TEXT),
-  token: optional(TEXT),
-  source: TEXT,
-  commit: optional(TEXT),
-  comment: optional(TEXT),
-  outcome: oneOf(["running", "abandoned", "continued", "deployed", "aborted"]),
-  ending: optional(
+export const DEPLOYMENT_RECORD = record<DeploymentRecord, Visibility>({
+  id: open(TEXT),
+  started_at: open(TEXT),
+  ended_at: open(optional(TEXT)),
+  user: open(optional(TEXT)),
+  token: open(optional(TEXT)),
+  source: open(TEXT),
+  commit: open(optional(TEXT)),
+  comment: open(optional(TEXT)),
+  outcome: open(oneOf(["running", "abandoned", "continued", "deployed", "aborted"])),
+  ending: open(optional(
     oneOf([
       "rolling_back",
       "recovered",
@@ -44,25 +36,25 @@ export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecor
       "replaced",
       "interrupted",
     ]),
-  ),
-  cause: optional(TEXT),
-  failed_nodes: optional(list(MEMBER)),
-  error_line: optional(TEXT),
-  log: optional(list(TEXT)),
+  )),
+  cause: admin(optional(TEXT), "file_content"),
+  failed_nodes: open(optional(list(MEMBER))),
+  error_line: admin(optional(TEXT)),
+  log: admin(optional(list(TEXT))),
   not_recovered: optional(DEPLOYMENT_REMARKS),
   not_rolled_back: optional(DEPLOYMENT_REMARKS),
-  rollback: optional(boolean),
-  shortfall: optional(oneOf(["failed", "incomplete", "changes_stay"])),
+  rollback: open(optional(boolean)),
+  shortfall: open(optional(oneOf(["failed", "incomplete", "changes_stay"]))),
   failures: optional(DEPLOYMENT_REMARKS),
   left_out: optional(DEPLOYMENT_REMARKS),
-  schedules: list(record<DeploymentScheduleRecord>({
-    schedule: SCHEDULE_NAME,
-    change: oneOf(["added", "replaced", "removed", "unchanged"]),
-    state: oneOf(["waiting", "staged", "deployed", "rolled_back", "skipped"]),
-    targeted: optional(count()),
+  schedules: list(record<DeploymentScheduleRecord, Visibility>({
+    schedule: open(SCHEDULE_NAME),
+    change: open(oneOf(["added", "replaced", "removed", "unchanged"])),
+    state: open(oneOf(["waiting", "staged", "deployed", "rolled_back", "skipped"])),
+    targeted: open(optional(count())),
     stages: optional(list(STAGE)),
-    next_stages: optional(list(count())),
-    diff: optional(list(TEXT)),
+    next_stages: open(optional(list(count()))),
+    diff: admin(optional(list(TEXT))),
     variables: optional(VARIABLE_CHANGES),
   })),
 });

@@ -8,7 +8,6 @@
 import { CHECK_NAME_MAX_BYTES, PATH_MAX_BYTES } from "../../base/limits.ts";
 import {
   boolean,
-  type Codec,
   count,
   type Decoded,
   list,
@@ -29,6 +28,7 @@ import { VARIABLE_CHANGES } from "../../model/views/variable_changes.ts";
 import { COMMIT_END } from "./commit_end.ts";
 import { ROLLBACK_END } from "./recovery.ts";
 import { mayOutlastRollback, OPEN_FAILURE, type OpenFailure, spansStep } from "./open_failure.ts";
+import { open, type Visibility } from "../../model/visibility.ts";
 
 /** The collection of the records, by id. */
 export const DEPLOYMENTS = "deployments";
@@ -40,9 +40,9 @@ export const VERSIONS_STORED = 10;
 export const CAUSE_MAX_BYTES = 1_024;
 
 /** A stage in a record and in replies. */
-export const STAGE: Codec<DeploymentStageRecord> = row<DeploymentStageRecord>({
-  count: count(),
-  nodes: list(MEMBER),
+export const STAGE = row<DeploymentStageRecord, Visibility>({
+  count: open(count()),
+  nodes: open(list(MEMBER)),
 });
 
 /** One schedule of the deployed file. */

@@ -16,6 +16,7 @@ import { truncateUtf8 } from "../../base/utf8.ts";
 import { MEMBER, SCHEDULE_NAME } from "../../model/schedule_codec.ts";
 import type { DeploymentRemarkRecord } from "../../model/views/records/deployment_records.ts";
 import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
+import { admin, open, type Visibility } from "../../model/visibility.ts";
 
 /** A record has this many remarks of each kind, and names this many members in each. */
 const NOTED_MAX = 10;
@@ -33,13 +34,13 @@ export interface Recovery {
 }
 
 /** Remarks in a record and in replies. */
-export const DEPLOYMENT_REMARKS: Codec<readonly DeploymentRemarkRecord[]> = list(
-  record<DeploymentRemarkRecord>({
-    schedule: SCHEDULE_NAME,
-    check: optional(text({ max: CHECK_NAME_MAX_BYTES })),
-    count: count(),
-    nodes: list(MEMBER),
-    reason: optional(text({ max: REASON_BYTES })),
+export const DEPLOYMENT_REMARKS: Codec<readonly DeploymentRemarkRecord[], Visibility> = list(
+  record<DeploymentRemarkRecord, Visibility>({
+    schedule: open(SCHEDULE_NAME),
+    check: open(optional(text({ max: CHECK_NAME_MAX_BYTES }))),
+    count: open(count()),
+    nodes: open(list(MEMBER)),
+    reason: admin(optional(text({ max: REASON_BYTES }))),
   }),
 );
 

@@ -1,14 +1,14 @@
-/** Every field of a reply is declared, and the table hides what it declares as for admin only. */
+/** Every field of a reply is marked, and the filter hides what is marked as for admin only. */
 import {
-  assert,
   assertEquals,
   assertNotEquals,
   assertNotMatch,
   assertStrictEquals,
   assertStringIncludes,
+  assertThrows,
 } from "@std/assert";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../../tests/support/samples/fleet_samples.ts";
-import type { Codec } from "../../base/msgpack_codec.ts";
+import { boolean, type Codec, list, optional, record, trailing } from "../../base/msgpack_codec.ts";
 import { checkNamed } from "../../../tests/support/samples/batches.ts";
 import { definitionWith } from "../../../tests/support/samples/schedules.ts";
 import { encodeContent, entryOf } from "../../gossip/replication/entry.ts";
@@ -23,37 +23,22 @@ import { refusedAction } from "../../checks/outcomes.ts";
 import { decodeDrain, encodeDrain, nextDrain } from "../../operations/drains/states.ts";
 import { ReplyFilter } from "./hidden_replies.ts";
 import { REPLIES } from "./requests.ts";
-import { VISIBILITY } from "./visibility.ts";
+import { admin, open } from "../../model/visibility.ts";
 
-Deno.test("every field of a reply is declared as open or as for admin only", () => {
-  const missing = new Set<string>();
-  const used = new Set<string>();
-  const visit = (name: string, properties: NonNullable<Codec<unknown>["properties"]>) => {
-    const shape = VISIBILITY[name];
-    if (shape === undefined) {
-      const open = new Set(properties.map(({ key }) => key));
-      return missing.add(`add the line  "${name}": { open: "${[...open].join(" ")}" },`);
-    }
-    for (const { key, codec } of properties) {
-      used.add(`${name}.${key}`);
-      if (shape.admin?.[key]) continue;
-      if (codec.properties === undefined) {
-        if (shape.open?.split(" ").includes(key)) continue;
-        missing.add(`in "${name}", add ${key} to open, or  ${key}: "all"  to admin`);
-      } else if (shape.parts?.[key]) visit(shape.parts[key], codec.properties);
-      else missing.add(`in "${name}", add  ${key}: "NameOfItsShape"  to parts`);
-    }
-  };
-  for (const [type, codecs] of Object.entries(REPLIES)) {
-    visit(`${type} reply`, Object.entries(codecs).map(([key, codec]) => ({ key, codec })));
-  }
-  visit("Report", REPORT.properties);
-  for (const [name, { open, parts, admin }] of Object.entries(VISIBILITY)) {
-    for (const key of [...open?.split(" ") ?? [], ...Object.keys({ ...parts, ...admin })]) {
-      if (!used.has(`${name}.${key}`)) missing.add(`in "${name}", remove ${key}: no reply has it`);
-    }
-  }
-  assert(missing.size === 0, ["change lib/daemon/api/visibility.ts:", ...missing].join("\n  "));
+Deno.test("every field of a reply is marked as open or as for admin only", () => {
+  const listUnmarked = (path: string, { mark, properties }: Codec<unknown>): string[] =>
+    mark
+      ? []
+      : properties?.flatMap(({ key, codec }) => listUnmarked(`${path}.${key}`, codec)) ?? [path];
+  const replies = Object.entries(REPLIES).flatMap(([type, fields]) =>
+    listUnmarked(type, record(fields))
+  );
+  assertEquals([...replies, ...listUnmarked("a report", REPORT)], []);
+});
+
+Deno.test("a mark survives the wrappers of a codec, and no object is open as a whole", () => {
+  assertEquals(trailing(list(admin(boolean))).mark, "all");
+  assertThrows(() => open(optional(list(record({ secret: boolean })))), RangeError);
 });
 
 const DIGEST = "ab".repeat(32);
