@@ -7,6 +7,7 @@ import { findErrorLine, namesError } from "../base/error_line.ts";
 import { truncateUtf8, utf8Length } from "../base/utf8.ts";
 import type { ActionResult } from "./check.ts";
 import { readPublicOutput, splitOutput, wholeOutput } from "./excerpts.ts";
+import { HIDDEN_OUTPUT } from "./hidden.ts";
 
 /** The line that replaces the dropped lines. */
 const GAP = "…\n";
@@ -63,8 +64,9 @@ function endsWithCause(output: string): boolean {
   return last === before || /^(?:dpkg: (?:error|dependency)|E:|[Ee]rror|Problem)/.test(last);
 }
 
-/** The last line of an output that is not blank; empty if there is none. */
+/** The last line of an output that is not blank; empty if there is none, or if the output is hidden. */
 export function lastLine(output: string): string {
+  if (output === HIDDEN_OUTPUT) return "";
   return output.split(/[\r\n]+/).findLast((line) => line.trim() !== "")?.trim() ?? "";
 }
 

@@ -18,14 +18,11 @@ export type Hiding =
   | "notice"
   /** The command, with any recognizable passwords removed. */
   | "passwords"
-  /** The text without quoted file content and file digests. */
+  /** The text without quoted file content, file digests and the error line of an action. */
   | "file_content"
-  /** The text before a file's diff. */
-  | "difference"
-  /**
-   * A command's output before a file's diff. If there is a diff, the output's end, bytes and digest are
-   * removed too.
-   */
+  /** A line that says who can read it, and one for each kind of excerpt. The plan of a dry run stays. */
+  | "action_output"
+  /** A line that says who can read a command's output, its exit code, and a keyed hash of its digest. A plan stays. */
   | "output"
   /** A keyed hash, which can still be compared for equality. */
   | "digest"

@@ -1,6 +1,7 @@
 /** Every field of a reply is marked, and the filter hides what is marked as for admin only. */
 import {
   assertEquals,
+  assertMatch,
   assertNotEquals,
   assertNotMatch,
   assertStrictEquals,
@@ -16,10 +17,12 @@ import { DEFINITIONS, encodeDefinition } from "../../operations/schedules/defini
 import { encodeVersions } from "../../operations/schedules/versions.ts";
 import { CHECK_RESULT } from "../../model/check_codec.ts";
 import { wholeOutput } from "../../model/excerpts.ts";
+import { HIDDEN_OUTPUT } from "../../model/hidden.ts";
 import { embedReason } from "../../model/private_span.ts";
 import { decodeReport, encodeReport, REPORT } from "../../model/report.ts";
 import { describeFailure } from "../../model/views/failure_text.ts";
 import { refusedAction } from "../../checks/outcomes.ts";
+import { describeCause, explainRepair } from "../../operations/deployments/cause.ts";
 import { decodeDrain, encodeDrain, nextDrain } from "../../operations/drains/states.ts";
 import { ReplyFilter } from "./hidden_replies.ts";
 import { REPLIES } from "./requests.ts";
@@ -47,8 +50,15 @@ const DIFFERENCE = "would change: content\n--- old\n+++ new\n@@ -1 +1 @@\n-hunte
 /** Results as earlier releases store them, and what other roles get in their place. */
 const RESULTS = [
   [
-    { output: { text: DIFFERENCE, end: "+hunter4", droppedBytes: 9, digest: DIGEST, status: 0 } },
-    { output: { text: "would change: content\ndifference: (hidden)", droppedBytes: 0, status: 0 } },
+    { copy: "planned", output: { text: DIFFERENCE, droppedBytes: 9, digest: DIGEST, status: 0 } },
+    {
+      copy: "planned",
+      output: { text: "would change: content\ndifference: (hidden)", droppedBytes: 0, status: 0 },
+    },
+  ],
+  [
+    { output: { text: DIFFERENCE, end: "+hunter4", droppedBytes: 9, status: 0 } },
+    { output: { text: HIDDEN_OUTPUT, droppedBytes: 0, status: 0 } },
   ],
   ...[
     ['/f: content is "a\\"…hunter2", expected "x"', '/f: content is (hidden), expected "x"'],
@@ -84,8 +94,8 @@ Deno.test("no reply with a result has the content, the difference or the digest 
       result: hidden,
     }]);
   }
-  const output = { text: "up 3 days", droppedBytes: 0 };
-  const open = { type: "history", events: [{ result: { ...RESULTS[0][0], output } }] };
+  const output = { text: "curl 8.1 -> 8.2", droppedBytes: 0, isFinding: true };
+  const open = { type: "history", events: [{ result: { ...RESULTS[1][0], output } }] };
   assertStrictEquals(filter.apply(open), open);
 });
 
@@ -106,7 +116,8 @@ Deno.test("only in a result of an older release do the words decide what quotes 
   for (const start of starts) {
     const reason = `${start}hunter2 (a); b`;
     const result = { check: "a", outcome: { status: "fail", reason }, durationMs: 1, action };
-    assertEquals([view(result), view(send(result))], [result, result]);
+    const shown = { ...result, action: { ...action, output: HIDDEN_OUTPUT } };
+    assertEquals([view(result), view(send(result))], [shown, shown]);
     assertEquals(embedReason(send(result).outcome), reason);
 
     const stored = ["a", ["fail", reason], 1, [["exited", 5], output, 0, 0]];
@@ -147,7 +158,14 @@ Deno.test("no version in the entry of a schedule has a password", () => {
 Deno.test("the line of a journal that 0.9.0 has copied into the output of a repair is hidden", () => {
   const excerpts = [{ kind: "service_log", text: "starting\nerror: hunter2\n" }];
   const events = [{
-    result: { action: { output: "error: hunter2\n", excerpts, droppedBytes: 0 } },
+    result: {
+      action: {
+        end: { type: "exited", code: 1 },
+        output: "error: hunter2\n",
+        excerpts,
+        droppedBytes: 0,
+      },
+    },
   }];
   const { action } = new ReplyFilter().apply({ type: "history", events }).events[0].result;
   assertEquals(action.output, "log of the service: (hidden); a token of the role admin shows it\n");
@@ -192,6 +210,61 @@ Deno.test("the codes of an outcome go if a text of theirs is hidden, and stay ot
   const reason = '"stdin:(hidden)": status is 1 (no), expected 0';
   assertEquals(shown(`"stdin:${DIGEST}"`), { status: "fail", reason });
   assertEquals(shown('"true"').codes.length, 1);
+});
+
+Deno.test("the bytes and the digest of an output are hidden, and equal outputs stay equal", () => {
+  const filter = new ReplyFilter();
+  const shown = (digest) => {
+    const output = {
+      text: "a",
+      droppedBytes: 1,
+      end: "c",
+      digest,
+      binary: { bytes: Uint8Array.of(1) },
+    };
+    return filter.apply({ type: "history", events: [{ result: { output } }] }).events[0].result
+      .output;
+  };
+  assertEquals(shown(DIGEST), {
+    text: HIDDEN_OUTPUT,
+    droppedBytes: 0,
+    digest: shown(DIGEST).digest,
+  });
+  assertNotMatch(shown(DIGEST).digest, /abababab/);
+  assertNotEquals(shown(DIGEST), shown("cd".repeat(32)));
+});
+
+Deno.test("the cause of a drain or of a deployment says how an action has ended, without its line", () => {
+  const filter = new ReplyFilter();
+  const outcome = { status: "fail", reason: "no" };
+  for (const end of [{ type: "exited", code: 3 }, { type: "timed_out", survivors: "sh" }]) {
+    const result = {
+      check: "a",
+      outcome,
+      action: { end, output: "error: (a); hunter2\n", droppedBytes: 0 },
+    };
+    const cause = describeCause([{
+      node: "n1",
+      schedule: "app",
+      check: "a",
+      ...explainRepair(result),
+    }]);
+    const members = ["roll-out 1 failed", "a repair of schedule app failed: a"]
+      .map((head) => ({ drain: { failure: `${head}: ${describeFailure(result)}` } }));
+    const replies = [
+      { type: "deployment_record", record: { cause } },
+      { type: "schedule", schedule: { deployWarning: { reason: `because ${cause}` } } },
+      ...members.map((member) => ({ type: "status", members: [member] })),
+    ];
+    for (const reply of replies) {
+      assertMatch(JSON.stringify(reply), /hunter2/);
+      assertMatch(JSON.stringify(filter.apply(reply)), /(?:exit 3|timed out): \(hidden\)\)?"/);
+    }
+  }
+  const drain = { failure: 'roll-out 1 failed: "cat a b": status is 1 (hunter2), expected 0' };
+  assertEquals(filter.apply({ type: "status", members: [{ drain }] }).members[0].drain, {
+    failure: 'roll-out 1 failed: "cat a b": status is 1, expected 0',
+  });
 });
 
 Deno.test("the reason why a roll-out has paused quotes no file", () => {

@@ -121,8 +121,10 @@ for (const [name, prepare] of Object.entries(FAILURES)) {
     }
     const texts = [...await readPublicText(world), ...listMessages(false)];
     assertNowhere(texts, MARKER);
-    const cause = name === "an action" ? /exit 3: error: no table/ : /see \\"gcheck history -v/;
+    assertNowhere(texts.filter(([place]) => !place.startsWith("/")), /no table/);
     for (const place of ["view: deployments ", "view: GET /api/v1/deployments", "/summary"]) {
+      const ofAction = place === "/summary" ? /exit 3: error: no table/ : /exit 3: \(hidden\)/;
+      const cause = name === "an action" ? ofAction : /see \\"gcheck history -v/;
       assert(texts.some(([each, text]) => each === place && cause.test(text)), place);
     }
   });

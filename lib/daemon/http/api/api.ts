@@ -102,7 +102,7 @@ export class Api {
     }
     const key = c.req.param("key") ?? "";
     const compute = async (client: CallerClient) => {
-      const status = () => this.#status(query);
+      const status = () => this.#status(client, query);
       const result = await route.answer({ client, visitor, key, query, body, status });
       return result instanceof Body ? result : jsonBody(result);
     };
@@ -122,19 +122,20 @@ export class Api {
     }
   }
 
-  async #status(query: Query): Promise<Body> {
+  /** `client` is one of the two shared ones. */
+  async #status(client: CallerClient, query: Query): Promise<Body> {
     const all = query.target || query.nodes
-      ? await fetchStatus(this.#viewer, query)
-      : await this.#wholeStatus();
-    const status = await narrow(this.#viewer, all, query);
+      ? await fetchStatus(client, query)
+      : await this.#wholeStatus(client);
+    const status = await narrow(client, all, query);
     // Encode one status at a time, because the status of a large fleet takes megabytes.
-    const body = this.#encoding.then(() => statusBody(this.#viewer, status, query));
+    const body = this.#encoding.then(() => statusBody(client, status, query));
     this.#encoding = body.then(() => {}, () => {});
     return await body;
   }
 
-  #wholeStatus(): Promise<FleetStatus> {
-    return this.#fleet.get("", () => fetchStatus(this.#viewer, {}));
+  #wholeStatus(client: CallerClient): Promise<FleetStatus> {
+    return this.#fleet.get(client.caller.role, () => fetchStatus(client, {}));
   }
 
   /**
@@ -144,7 +145,8 @@ export class Api {
   #watch(): Pick<Changes, "poll" | "close"> {
     const changes = new Changes(this.#viewer, () => {
       this.#fleet.clear();
-      return this.#wholeStatus();
+      // An event names only topics, so it can share the status that most sessions read.
+      return this.#wholeStatus(this.#admin);
     });
     return {
       close: changes.close,

@@ -47,7 +47,7 @@ export interface ActionRecord {
   readonly survivors?: string;
   /**
    * The output of the action, up to 64 KiB. If a failed action wrote more, the field has the start of the
-   * output, a line `…`, and up to 16 KiB from the end.
+   * output, a line `…`, and up to 16 KiB from the end. Roles other than `admin` get a notice in its place.
    */
   readonly output: string;
   /** The number of bytes that were omitted from `output`. */
@@ -120,7 +120,10 @@ export interface OutcomeRecord {
   readonly tolerated?: boolean;
   /** What the check measured, or the performance data of its plugin. */
   readonly performance?: readonly PerformanceRecord[];
-  /** The output of the check's command. Present for `gcheck run`, and if the check asks for its output. */
+  /**
+   * The output of the check's command. Present for `gcheck run`, and if the check asks for its output. Roles
+   * other than `admin` get a notice in its place.
+   */
   readonly output?: string;
   /**
    * Present if the output is not text: the exact bytes of stdout, followed by stderr. `output` is then only
@@ -136,7 +139,7 @@ export interface OutcomeRecord {
   readonly dropped_at?: Integer;
   /**
    * A hash of the complete output. Two commands have the same hash only if their stdout and stderr are
-   * identical.
+   * identical. Roles other than `admin` get a keyed hash, which is comparable only within one answer.
    */
   readonly output_digest?: string;
   /** The exit code of the command. Absent if the command was killed. */

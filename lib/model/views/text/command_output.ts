@@ -5,6 +5,7 @@
  */
 import { noteDroppedBytes } from "../../../base/lists.ts";
 import type { CommandOutput } from "../../check.ts";
+import { HIDDEN_OUTPUT } from "../../hidden.ts";
 import { blockOf, linesOf } from "./action_output.ts";
 import { withPlainShellName } from "../cause.ts";
 import { foldNames } from "../name_list.ts";
@@ -106,7 +107,9 @@ function differences(
   const like = `${headOf(group)} as ${foldNames(most.nodes).join(", ")}`;
   const text = keptText(group.output);
   const usualText = keptText(most.output);
-  const isPartial = [group, most].some(({ output }) => output.droppedBytes > 0 || output.binary);
+  const isPartial = [group, most].some(({ output }) =>
+    output.droppedBytes > 0 || output.binary || output.text === HIDDEN_OUTPUT
+  );
   if (text === usualText && group.output.digest && most.output.digest) {
     if (group.output.digest === most.output.digest) return `${like}\n`;
     const where = isPartial
