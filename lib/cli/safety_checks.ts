@@ -38,10 +38,35 @@ export function makeRefusal(message: string): UsageError {
   return new UsageError(`${message}; nothing was sent`);
 }
 
-/** Raises `UsageError` for the first of these known mistakes. With `-force`, it warns of each instead. */
-export function refuseMistakes(context: ContextWith<"forces">, mistakes: readonly string[]): void {
-  if (mistakes.length > 0 && !context.settings.forces) throw makeRefusal(adviseForce(mistakes[0]!));
-  for (const each of mistakes) warn(context, each);
+/** Raises `UsageError` after it has listed all these known mistakes. With `-force`, it waives each instead. */
+export function refuseMistakes(
+  context: ContextWith<"forces">,
+  mistakes: readonly string[],
+  advice = "",
+): void {
+  const error = judgeMistakes(context, mistakes, advice);
+  if (error !== undefined) throw error;
+}
+
+/** As `refuseMistakes`, but returns the error. `advice` follows that of `-force`. */
+export function judgeMistakes(
+  context: ContextWith<"forces">,
+  mistakes: readonly string[],
+  advice = "",
+): UsageError | undefined {
+  const open = mistakes.filter((each) => !waive(context, each));
+  if (open.length === 0) return undefined;
+  if (open.length === 1) return makeRefusal(adviseForce(open[0]!) + advice);
+  for (const each of open) context.printError(`gcheck: ${printable(each)}\n`);
+  return makeRefusal(`these are ${open.length} known mistakes (-force accepts them all)${advice}`);
+}
+
+/** Whether `-force` lifts a refusal. If so, prints the reason for that refusal. */
+export function waive(context: ContextWith<"forces">, reason: string): boolean {
+  if (!context.settings.forces) return false;
+  warn(context, `-force accepts this: ${reason}`);
+  context.onWaived?.();
+  return true;
 }
 
 /** Prints the warnings that are guesses, and returns the known mistakes. */

@@ -102,6 +102,8 @@ export interface Switch extends FlagText {
   readonly off?: unknown;
   /** Whether the program takes an absent field as on. Only `=false` then sets `off`. */
   readonly isOnByDefault?: true;
+  /** Whether the program keeps a stored value if the field is absent. Only `=false` then sets `off`. */
+  readonly isKept?: true;
 }
 
 /** One entry of a flag table. */
@@ -153,7 +155,7 @@ export function resolveSettings<T extends FlagTable>(
     const given = texts.get(name) ?? [];
     if (!("value" in flag)) {
       checkOnce(name, given);
-      if (flag.isOnByDefault && given.length === 0) continue;
+      if ((flag.isOnByDefault || flag.isKept) && given.length === 0) continue;
       if (withSource(sourceOf(name), () => isOn(given[0]))) settings[flag.field] = flag.on;
       else if ("off" in flag) settings[flag.field] = flag.off;
     } else if (given.length > 0 || "default" in flag) {

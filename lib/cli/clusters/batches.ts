@@ -20,7 +20,7 @@ import {
 import type { ArrivedResults } from "../../model/views/report_format.ts";
 import { isForScreen } from "../../model/views/text/blocks.ts";
 import { lacksNodes } from "../../model/views/verdict.ts";
-import { invalidChecks, readChecks } from "../commands/check_file.ts";
+import { collectingMistakes, invalidChecks, readChecks } from "../commands/check_file.ts";
 import type { ContextOf, ContextWith, Requester } from "../commands/context.ts";
 import { seeLater } from "../commands/batches/find_batch.ts";
 import { formatOutput, type Output } from "../output.ts";
@@ -47,7 +47,9 @@ export async function sendToClusters(
         "name one cluster",
     );
   }
-  if (command === "check" && await readChecks(context) === undefined) return invalidChecks(context);
+  if (command === "check" && await readChecks(collectingMistakes(context, [])) === undefined) {
+    return invalidChecks(context);
+  }
   const progress = new JointProgress(context);
   const plan = { ...await selectSites(context, listSites(progress.context)), planner };
   if (!wait) {

@@ -15,7 +15,7 @@
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { withoutTokens } from "../../base/secret_paths.ts";
-import type { GivenVariables, LoadOptions } from "../../checks/language/files/load.ts";
+import type { LoadOptions } from "../../checks/language/files/load.ts";
 import { isPattern } from "../../model/node_patterns.ts";
 import {
   type ClusterPart,
@@ -50,17 +50,25 @@ export function readingOnce(context: CommandContext): CommandContext {
     };
   };
   const load = once(async (options: LoadOptions) => {
-    const given: GivenVariables[] = [];
+    // What the loader reports to its caller is repeated for each cluster.
+    const calls: ((to: LoadOptions) => void)[] = [];
     const checks = await context.loadChecks({
       ...options,
-      onVariables: (each) => void given.push(each),
+      onVariables: (each) => void calls.push((to) => to.onVariables?.(each)),
+      ...options.onMistake &&
+        { onMistake: (each) => void calls.push((to) => to.onMistake?.(each)) },
+      ...options.sharedVariables && {
+        sharedVariables: {
+          add: (names, used) => void calls.push((to) => to.sharedVariables?.add(names, used)),
+        },
+      },
     });
-    return { checks, given };
+    return { checks, calls };
   });
   return deriveContext(context, {
     async loadChecks(options) {
-      const { checks, given } = await load(options);
-      for (const each of given) options.onVariables?.(each);
+      const { checks, calls } = await load(options);
+      for (const call of calls) call(options);
       return checks;
     },
     readInput: once(context.readInput),

@@ -17,6 +17,7 @@ import { plural } from "../../model/views/text/counts.ts";
 import { paint } from "../../model/views/text/table.ts";
 import { type Output, printFailure } from "../output.ts";
 import type { CommandContext, ContextOf, ContextWith } from "./context.ts";
+import { deriveContext } from "./derived_context.ts";
 import { type PlannedChange, planNothing } from "./planned_change.ts";
 import { sameOf } from "../../model/same.ts";
 import { warn } from "../safety_checks.ts";
@@ -39,6 +40,32 @@ export async function readChecks(
   }
   printProblems(context, { file, problems });
   return found;
+}
+
+/** A known mistake in a file, or in a folder that a check names. */
+export interface FileMistake {
+  /** With its place. */
+  readonly message: string;
+  readonly check?: string | undefined;
+}
+
+/** A context whose `loadChecks` adds the known mistakes to `mistakes`, and leaves it to the caller to refuse them. */
+export function collectingMistakes<Context extends CommandContext>(
+  context: Context,
+  mistakes: FileMistake[],
+): Context {
+  return deriveContext(context, {
+    loadChecks(options) {
+      const file = options.paths.map(shownPath).join(", ");
+      const onMistake = (problem: Problem) => void mistakes.push(toFileMistake(file, problem));
+      return context.loadChecks({ ...options, onMistake });
+    },
+  });
+}
+
+/** A mistake that is in `file` if it names none. */
+export function toFileMistake(file: string, problem: Problem): FileMistake {
+  return { message: `${problem.file ?? file}: ${formatProblem(problem)}`, check: problem.check };
 }
 
 /** The text of the one file of `-file`, if it has errors only because it is a fleet file. */
@@ -77,10 +104,12 @@ export function printWarning(context: CommandContext, file: string, warning: Pro
 
 /** Plans the command `check`, which sends the checks of the files. */
 export async function planCheck(context: ContextOf<"check">): Promise<PlannedChange> {
-  const checks = await readChecks(context);
+  const mistakes: FileMistake[] = [];
+  const checks = await readChecks(collectingMistakes(context, mistakes));
   if (checks === undefined) return planNothing(invalidChecks(context));
   warnOfSame(context, checks);
-  return await (await import("./batches/send_batch.ts")).planChecks(context, checks, checkType);
+  const { planChecks } = await import("./batches/send_batch.ts");
+  return await planChecks(context, checks, checkType, mistakes);
 }
 
 /** Warns that the field `same` has no effect in a batch or in `local-check`. */

@@ -107,6 +107,8 @@ export interface CommandContext<Settings extends CommonSettings = CommonSettings
   readonly print: (text: string) => void;
   /** Writes to stderr. */
   readonly printError: (text: string) => void;
+  /** To be called when `-force` has lifted a refusal. */
+  readonly onWaived?: () => void;
   /** Whether stdout is a terminal with colors. */
   readonly color: boolean;
   /** Whether stdout is a terminal. */

@@ -2,6 +2,7 @@
  * The flags `-healthy` and `-drain` of the commands that send a batch, and of schedules.
  * @module
  */
+import { formatDuration } from "../../base/duration.ts";
 import { UsageError } from "../../base/errors.ts";
 import { CHECKS_MAX } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
@@ -46,17 +47,30 @@ export async function guardFor(
   return { schedule, timeoutMs, ...(drainMs !== undefined && { drainMs }) };
 }
 
-/** Raises `UsageError` if a member could never drain for a schedule, or it compares too many checks. */
+/** Raises `UsageError` if a member could never drain for a schedule, or it compares too many checks.
+ * `isKept`: its `-healthy` is that of the stored version, and need not have been given.
+ */
 export function checkScheduleGuard(
   draft: ScheduleSettings & Pick<ScheduleInfo, "name"> & { readonly checks: readonly Check[] },
   schedules: readonly HealthSchedule[],
   members: readonly MemberInfo[],
+  { isKept = false } = {},
 ): void {
   const { name, target, guard } = draft;
   if (guard !== undefined && guard.schedule !== name) {
     if (healthSchedules(guard.schedule).includes(name)) {
       throw refuse(
         `schedule ${name} cannot name itself together with other schedules: leave it out`,
+      );
+    }
+    const gone = healthSchedules(guard.schedule).find((it) =>
+      !schedules.some((each) => each.name === it)
+    );
+    if (isKept && gone !== undefined) {
+      throw new UsageError(
+        `its drain uses the health check of schedule ${gone}, which no longer exists: give ` +
+          `-drain ${formatDuration(guard.drainMs ?? 0)} -healthy ${name} to use its own checks, ` +
+          "or name another schedule",
       );
     }
     requireWatched(guard.schedule, target, schedules, members);

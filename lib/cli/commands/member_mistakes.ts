@@ -6,12 +6,19 @@ import type { Warning } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import { formatProblem } from "../../checks/language/problems.ts";
 import { listTemplates } from "../../checks/templates/packed.ts";
+import { readTarget, SECTION_KEY } from "../../checks/variables/sections.ts";
 import type { Check } from "../../model/check.ts";
+import { listKeys } from "../../model/member_values.ts";
+import { isPattern, matchesPattern } from "../../model/node_patterns.ts";
 import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
-import { findRefusal, mayBeRefused } from "../../model/views/target_review.ts";
-import { listSectionTargets } from "./member_review.ts";
+import {
+  findKnownNearMiss,
+  findMeantWord,
+  findNearMiss,
+  findRefusal,
+} from "../../model/views/target_review.ts";
 
 /** Whether one of the members in a target runs Debian, or a distribution that is derived from it. */
 export function hasDebian(members: readonly MemberInfo[], target: Target = {}): boolean {
@@ -20,7 +27,8 @@ export function hasDebian(members: readonly MemberInfo[], target: Target = {}): 
 
 /** Whether `reviewOnMembers` can find anything in a check. */
 export function dependsOnMembers(check: Check): boolean {
-  return hasMemberFile(check) || listRefusable(check).length > 0;
+  return hasMemberFile(check) || readCondition(check) !== undefined ||
+    listSectionTargets(check).length > 0;
 }
 
 /** The known mistakes and the guesses about checks that are sent to a target. */
@@ -30,12 +38,9 @@ export async function reviewOnMembers(
   target: Target = {},
 ): Promise<Warning[]> {
   const members = all.filter((each) => each.state !== "left" && isTargeted(each, target));
-  const found: Warning[] = [];
-  for (const check of checks.filter(({ skip }) => !skip)) {
-    for (const { place, where } of members.length > 0 ? listRefusable(check) : []) {
-      const refusal = findRefusal(where, all);
-      if (refusal) found.push({ message: `${place}: ${refusal}`, isCertain: true });
-    }
+  const active = checks.filter(({ skip }) => !skip);
+  const found = members.length > 0 ? reviewConditions(active, all) : [];
+  for (const check of active) {
     if (!hasMemberFile(check)) continue;
     const { runTrial } = await import("../../checks/language/templates/trial.ts");
     const { warnOfIgnoredFiles } = await import("../../checks/language/files/ignored_files.ts");
@@ -62,17 +67,61 @@ export async function reviewOnMembers(
   return [...new Map(found.map((each) => [each.message, each])).values()];
 }
 
-/** The conditions of a check in which a mistake would select too many members. */
-function listRefusable(check: Check): { readonly place: string; readonly where: string }[] {
-  const list = (target: Target, describe: (where: string) => string) =>
-    mayBeRefused(target) ? [{ place: describe(target.where!), where: target.where! }] : [];
-  const { onlyIf } = check;
+/** The typos in the conditions of `only_if`, and in the sections of variables. */
+function reviewConditions(checks: readonly Check[], all: readonly MemberInfo[]): Warning[] {
+  const found: Warning[] = [];
+  const add = (place: string, why: string | undefined, isCertain = true) => {
+    if (why !== undefined) found.push({ message: `${place}: ${why}`, isCertain });
+  };
+  for (const where of new Set(checks.flatMap((check) => readCondition(check) ?? []))) {
+    const why = findRefusal(where, all) ?? findKnownNearMiss(where, all)?.message;
+    add(`only_if ${quote(where)}`, why);
+  }
+  // A word is no typo of one that has a section of its own, as `us-west` beside `eu-west`.
+  const sections = checks.flatMap(listSectionTargets);
+  const conditions = new Set(sections.flatMap(({ where }) => where ?? []));
+  const names = new Set(sections.flatMap(({ nodes }) => nodes ?? []));
+  const describe = (key: string) => `the section ${quote(key)} of the variables`;
+  for (const where of conditions) {
+    const [refusal, known] = [findRefusal(where, all), findKnownNearMiss(where, all)];
+    const isCertain = refusal !== undefined || (!!known && !conditions.has(known.meant ?? ""));
+    const why = refusal ?? known?.message ?? findNearMiss(where, all);
+    add(describe(`target ${where}`), why, isCertain);
+  }
+  for (const name of names) {
+    const meant = findMeantMember(name, all);
+    const why = meant && `no member has that name: the nearest one is ${quote(meant)}`;
+    add(describe(`member ${name}`), why, !names.has(meant ?? ""));
+  }
+  return found;
+}
+
+function readCondition({ onlyIf }: Check): string | undefined {
+  return onlyIf?.type === "target" ? onlyIf.target.where : undefined;
+}
+
+/** The member that a pattern misses only by its letter case, its domain or a typo. */
+function findMeantMember(pattern: string, all: readonly MemberInfo[]): string | undefined {
+  const names = all.map(({ name }) => name);
+  if (names.some((name) => matchesPattern(pattern, name))) return undefined;
+  const withoutDomain = (name: string) => name.replace(/\..*/, "");
+  const lower = pattern.toLowerCase();
+  return names.find((each) => {
+    const name = each.toLowerCase();
+    return matchesPattern(lower, name) || lower === withoutDomain(name) ||
+      withoutDomain(lower) === name;
+  }) ?? (isPattern(pattern) ? undefined : findMeantWord(pattern, names));
+}
+
+/** The targets of the sections whose values a check has. */
+function listSectionTargets(check: Check): Target[] {
+  const { fields, action = null, onlyIf, templates } = check;
+  const inner = onlyIf?.type === "check" ? onlyIf.check.fields : null;
+  const keys = templates ? listKeys([fields, action, inner]) : [];
   return [
-    ...onlyIf?.type === "target" ? list(onlyIf.target, (it) => `only_if ${quote(it)}`) : [],
-    ...listSectionTargets(check).flatMap((target) =>
-      list(target, (it) => `the section ${quote(`target ${it}`)} of the variables`)
-    ),
-  ];
+    ...keys.filter((key) => SECTION_KEY.test(key)).map(readTarget),
+    ...listTemplates(check).flatMap(({ variables }) => variables.map(({ target }) => target)),
+  ].filter(({ where, nodes }) => where ?? nodes);
 }
 
 /** Whether a check writes a file whose effect depends on the member. */

@@ -5,17 +5,14 @@
  */
 import { listSome } from "../../base/lists.ts";
 import { quote } from "../../base/quote.ts";
-import { listTemplates } from "../../checks/templates/packed.ts";
-import { readTarget, SECTION_KEY } from "../../checks/variables/sections.ts";
 import type { Check } from "../../model/check.ts";
-import { listKeys } from "../../model/member_values.ts";
-import { isPattern, matchesPattern } from "../../model/node_patterns.ts";
+import { isPattern } from "../../model/node_patterns.ts";
 import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import {
+  findKnownNearMiss,
   findMisreadFact,
   findMistake,
-  findNearMiss,
   findRefusal,
   reviewTarget,
 } from "../../model/views/target_review.ts";
@@ -33,10 +30,7 @@ export function needsReview(
   checkType: TypeLookup,
 ): boolean {
   return usesRecentFeature(checks, checkType) ||
-    checks.some((check) =>
-      check.onlyIf?.type === "target" ||
-      listSectionTargets(check).length > 0
-    );
+    checks.some((check) => check.onlyIf?.type === "target");
 }
 
 /** The warnings about checks that are sent to a target. `reviewOnMembers` has the known mistakes. */
@@ -50,7 +44,6 @@ export function reviewForMembers(
   if (members.length === 0) return [];
   return [
     ...warnOfLeftOut(checks, members, all),
-    ...warnOfMistypedSections(checks, all),
     ...warnOfOlderMembers(checks, members, checkType),
   ];
 }
@@ -82,7 +75,7 @@ function warnOfLeftOut(
   );
   return [...byCondition].flatMap(([where, same]) => {
     const target = { where };
-    if (where === undefined) return [];
+    if (where === undefined || findKnownNearMiss(where, all)) return [];
     if (members.some((member) => isTargeted(member, target))) {
       const misread = findRefusal(where, all) ? undefined : findMisreadFact(where, all);
       return misread === undefined ? [] : `only_if ${quote(where)}: ${misread}`;
@@ -94,45 +87,4 @@ function warnOfLeftOut(
     const why = mistake === undefined ? `none meets ${condition}` : `${condition}: ${mistake}`;
     return `${subject} left out on every member: ${why}`;
   });
-}
-
-/**
- * Warns of mistyped sections of variables. A section may be for future members, so only a near miss
- * counts.
- */
-function warnOfMistypedSections(checks: readonly Check[], all: readonly MemberInfo[]): string[] {
-  const targets = checks.flatMap(listSectionTargets);
-  const warn = (section: string, why: string | undefined) =>
-    why === undefined ? [] : `the section ${quote(section)} of the variables: ${why}`;
-  return [
-    ...[...new Set(targets.flatMap(({ where }) => where ?? []))]
-      .filter((where) => !findRefusal(where, all))
-      .flatMap((where) => warn(`target ${where}`, findNearMiss(where, all))),
-    ...[...new Set(targets.flatMap(({ nodes }) => nodes ?? []))]
-      .flatMap((name) => warn(`member ${name}`, findOtherSpelling(name, all))),
-  ];
-}
-
-/** Names a member that a pattern misses only by its letter case or its domain. */
-function findOtherSpelling(pattern: string, all: readonly MemberInfo[]): string | undefined {
-  if (all.some(({ name }) => matchesPattern(pattern, name))) return undefined;
-  const withoutDomain = (name: string) => name.replace(/\..*/, "");
-  const lower = pattern.toLowerCase();
-  const meant = all.find((member) => {
-    const name = member.name.toLowerCase();
-    return matchesPattern(lower, name) || lower === withoutDomain(name) ||
-      withoutDomain(lower) === name;
-  });
-  return meant && `no member has that name: the nearest one is ${quote(meant.name)}`;
-}
-
-/** The targets of the sections whose values a check has. */
-export function listSectionTargets(check: Check): Target[] {
-  const { fields, action = null, onlyIf, templates } = check;
-  const inner = onlyIf?.type === "check" ? onlyIf.check.fields : null;
-  const keys = templates ? listKeys([fields, action, inner]) : [];
-  return [
-    ...keys.filter((key) => SECTION_KEY.test(key)).map(readTarget),
-    ...listTemplates(check).flatMap(({ variables }) => variables.map(({ target }) => target)),
-  ].filter(({ where, nodes }) => where ?? nodes);
 }

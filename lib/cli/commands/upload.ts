@@ -20,9 +20,11 @@ import { printable } from "../../base/printable.ts";
 import { pause } from "../../base/platform/on_abort.ts";
 import { listFolderWarnings } from "../folder_warnings.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
+import type { Warning } from "../../base/errors.ts";
+import type { FileMistake } from "./check_file.ts";
 import type { CommandContext, ContextWith } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
-import { askOrWarn, refuseMistakes, warn, warnOfGuesses } from "../safety_checks.ts";
+import { askOrWarn, warn, warnOfGuesses } from "../safety_checks.ts";
 
 /** The number of concurrent upload requests. */
 const PARALLEL_REQUESTS = 8;
@@ -52,13 +54,25 @@ export async function uploadArtifacts(
           '"gcheck secret set NAME -target CONDITIONS"',
       );
     }
-    const syntax = context.settings.command === "copy" ? "flags" : "fields";
-    const warnings = checks.filter(({ fields }) => readArtifactName(fields.content)?.list === list)
-      .flatMap(({ fields }) => listFolderWarnings(listing, String(fields.path), syntax));
-    const distinct = new Map(warnings.map((each) => [each.message, each]));
-    refuseMistakes(context, warnOfGuesses(context, [...distinct.values()]));
     await upload(context, listing);
   }
+}
+
+/** The known mistakes in the folders that checks name. Warns of the guesses. */
+export async function reviewFolders(
+  context: CommandContext,
+  checks: readonly Check[],
+): Promise<FileMistake[]> {
+  const syntax = context.settings.command === "copy" ? "flags" : "fields";
+  const found: (Warning & { readonly check: string })[] = [];
+  for (const { name: check, fields } of checks) {
+    const list = readArtifactName(fields.content)?.list;
+    const listing = list === undefined ? undefined : (await context.sourceFiles()).find(list);
+    const warnings = listing ? listFolderWarnings(listing, String(fields.path), syntax) : [];
+    found.push(...warnings.map((each) => ({ ...each, check })));
+  }
+  warnOfGuesses(context, [...new Map(found.map((each) => [each.message, each])).values()]);
+  return found.filter(({ isCertain }) => isCertain);
 }
 
 /**

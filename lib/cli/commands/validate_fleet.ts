@@ -65,8 +65,12 @@ export async function validateFleet(
       drafts.push((await draftOf(loaded, name))!);
     }).catch(note);
   }
-  if (problems.length === 0) {
-    for (const warning of sharedVariables.listWarnings()) printWarning(context, file, warning);
+  for (
+    const { isCertain, ...found } of problems.length === 0 ? sharedVariables.listWarnings() : []
+  ) {
+    if (isCertain && !context.settings.forces) {
+      problems.push({ file, ...found, message: adviseForce(found.message) });
+    } else printWarning(context, file, found);
   }
   for (const { message, isCertain } of sharedPathWarnings(drafts, [])) {
     if (isCertain && !context.settings.forces) {

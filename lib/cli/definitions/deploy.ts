@@ -94,20 +94,21 @@ const ROLLING = {
     field: "forces",
     brief: "deploy despite a known mistake",
     on: true,
-    meaning: "Deploy in the following cases, in which gcheck would otherwise stop. A change " +
-      "that fails is still rolled back.\n" +
-      "- A file has a known mistake, or omits a target or a variable of the stored schedule.\n" +
+    meaning:
+      "Deploy in the following cases, in which gcheck would otherwise stop. It prints each " +
+      "one that it accepts, or says that it was not needed. A change that fails is still rolled " +
+      "back.\n" +
+      "- A new or changed check has a known mistake, or a near miss in a condition.\n" +
+      "- A new target looks like a typo, such as `rloe=web` or `role=`, or no longer selects any " +
+      "member, or a fleet file omits the target of a stored schedule.\n" +
       "- A role would replace the schedule of another file, and leave all its members.\n" +
-      "- Your change adds a step that the plan marks as `cannot work`.\n" +
-      "- You have given a schedule a target that selects no member and looks like a typo, such as " +
-      "`rloe=web` or `role=`, or that no longer selects any member.\n" +
-      "- A name in `-nodes` looks like a typo of a member that would lose the schedule.\n" +
+      "- Two schedules would contradict each other, also after a rollback.\n" +
+      "- Your change adds a step that the plan marks as `cannot work`, or a member lacks a secret.\n" +
       "- A member outside the target refuses your key. It then keeps the old version.\n" +
       "- No member can test the change, for example because all are down. The schedule is " +
       "then stored untested.\n" +
       "- A member that got this version from a deploy which did not succeed is down, or in " +
-      "maintenance.\n" +
-      "- A rollback restores the check of a file that another schedule now manages.",
+      "maintenance.",
   },
   ...JUDGING,
   "batch-size": {
@@ -157,7 +158,7 @@ export const DEPLOY_COMMANDS = {
       "and gcheck only compares FILE with the schedules that are stored in the cluster.",
     exitCodes: {
       0: "The plan can be deployed.",
-      1: "A step of the plan cannot work, or you gave -strict and something would change.",
+      1: "`deploy` would refuse the plan, a step cannot work, or you gave -strict and something would change.",
       2: "The command line or a file is invalid.",
       3: "A member is down. With -strict, the code is also 3 if gcheck " +
         "cannot tell whether a schedule would change, because some of its values are hidden " +

@@ -81,9 +81,12 @@ export const SCHEDULE_FLAGS = {
     field: "isJob",
     brief: "the repairs are planned work, such as patching",
     on: true,
+    off: false,
+    isKept: true,
     meaning: "Treat the repairs as planned work, such as patching, rather than as faults. A " +
       "check that is waiting for its repair is then shown as `due`, and raises no alert. A " +
-      "failed repair, an error or a missed run still raises an alert.",
+      "failed repair, an error or a missed run still raises an alert. A stored job stays one unless " +
+      "you give `-job=false`.",
   },
   "max-repairing": {
     field: "maxRepairing",
@@ -200,7 +203,8 @@ const RESET = {
     brief: "do not keep an omitted target, drain or limit",
     on: true,
     meaning:
-      "Reset an omitted target, drain or repair limit to its default, instead of keeping it.",
+      "Reset an omitted target, drain, repair limit, -job or -time-zone to its default, instead " +
+      "of keeping it.",
   },
 } as const;
 const CHANGING = shared("comment", "sign");
@@ -236,7 +240,7 @@ export const SCHEDULE_COMMANDS = {
       "that join later run it too. The subcommands are:\n" +
       "- `add NAME` creates a schedule from the checks in -file. Give either -every or -cron. If " +
       "the schedule already exists, `add` replaces it and shows the diff. It keeps an omitted " +
-      "target, drain and repair limits. With -batch-size, it is `deploy -yes`.\n" +
+      "target, drain, repair limits, -job and -time-zone. With -batch-size, it is `deploy -yes`.\n" +
       "- `list` lists all schedules, and `show NAME` shows one schedule in full.\n" +
       "- `run NAME` runs the schedule now.\n" +
       "- `pause NAME` stops the schedule from running.\n" +

@@ -462,7 +462,8 @@ export const FORCING = {
     field: "forces",
     brief: "accept a known mistake",
     on: true,
-    meaning: "Only warn of a known mistake, such as a file that cron ignores.",
+    meaning: "Accept the known mistakes, such as a file that cron ignores, and print each one. " +
+      "`apply` and `schedule add` then also change a schedule that a deploy is testing.",
   },
 } as const;
 

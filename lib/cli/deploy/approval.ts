@@ -13,12 +13,11 @@ import {
 } from "./file_comparison.ts";
 import { planRecord, planText } from "./plan_output.ts";
 import type { SchedulePreview } from "./preview.ts";
-import { findRefusal } from "./refusals.ts";
+import { listMistakes } from "./refusals.ts";
 import { isChange } from "./steps.ts";
-import { adviseOwnDeploy, LACKS_SECRET, listSecretGaps } from "./secret_gaps.ts";
+import { adviseOwnDeploy } from "./secret_gaps.ts";
 import { findSignatureRefusal } from "./signature_refusals.ts";
-import { adviseForce } from "../../checks/language/problems.ts";
-import { makeRefusal, warn } from "../safety_checks.ts";
+import { judgeMistakes, warn } from "../safety_checks.ts";
 
 /** Makes the plan. On a terminal it asks, and asks again if the plan has gained a step meanwhile. */
 export async function agreeOnPlan(
@@ -61,25 +60,21 @@ async function approve(
   warnOfMistakes(context, compared);
   for (const each of adviseOwnDeploy(compared, previews)) warn(context, each);
   const refusal = await findSignatureRefusal(context, compared, previews);
-  if (refusal !== undefined && !(forces && refusal.mayBeForced)) {
-    const remedy = refusal.remedy + (refusal.mayBeForced ? "; -force goes on without it" : "");
-    context.printError(`gcheck: ${printable(refusal.problem)}, so nothing was sent: ${remedy}\n`);
+  if (refusal !== undefined && !refusal.mayBeForced) {
+    // A member that refuses the dry run fails each of its steps, which says nothing more.
+    for (const each of forces ? [] : compared.mistakes) {
+      context.printError(`gcheck: ${printable(each)}\n`);
+    }
+    context.printError(
+      `gcheck: ${printable(refusal.problem)}, so nothing was sent: ${refusal.remedy}\n`,
+    );
     return false;
   }
-  if (refusal !== undefined) warn(context, `${refusal.problem}: it keeps the old version`);
-  for (const each of compared.mistakes) {
-    if (forces) warn(context, each);
-    else context.printError(`gcheck: ${printable(makeRefusal(adviseForce(each)).message)}\n`);
-  }
-  if (!forces && compared.mistakes.length > 0) return false;
-  const gaps = await listSecretGaps(context, compared, previews);
-  for (const gap of gaps) warn(context, gap);
-  const problem = forces ? undefined : findRefusal(previews, compared.facts.members) ??
-    (gaps.length > 0 ? LACKS_SECRET : undefined);
-  if (problem !== undefined) {
-    context.printError(
-      `gcheck: ${printable(problem)}, so nothing was sent: correct it, or give -force\n`,
-    );
+  const mistakes = await listMistakes(context, compared, previews);
+  if (refusal !== undefined) mistakes.push(`${refusal.problem}: ${refusal.remedy}`);
+  const error = judgeMistakes(context, mistakes);
+  if (error !== undefined) {
+    context.printError(`gcheck: ${printable(error.message)}\n`);
     return false;
   }
   if (!asks || await context.confirm!("Deploy this plan?")) return true;

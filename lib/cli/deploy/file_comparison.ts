@@ -4,7 +4,7 @@
  */
 import type { Caller } from "../../operations/security/tokens/caller.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
-import { warn } from "../safety_checks.ts";
+import { refuseMistakes, warn } from "../safety_checks.ts";
 import { warnOfCaveats } from "../commands/batches/caveats.ts";
 import { warnOfSkippedChecks } from "../commands/batches/skipped_checks.ts";
 import type { CommandContext, ContextWith } from "../commands/context.ts";
@@ -32,6 +32,9 @@ import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { refreshSchedule } from "../commands/schedules/schedule_reader.ts";
 import { describeOtherOrigins } from "../commands/schedules/origins.ts";
 import { compareVariables, type PlannedVariables } from "./changed_variables.ts";
+
+/** `-force` also accepts the mistakes that only a dry run shows, and an invalid file gets none. */
+const BEFORE_DRY_RUN = '; "gcheck plan -force" shows whether the members find more';
 
 /** A file, compared with the definitions of a cluster. */
 export interface FileComparison
@@ -70,11 +73,12 @@ export async function compareAgain(
 
 /** Compares schedules with the cluster. Raises `UsageError`. */
 export async function compareInput(
-  context: CommandContext,
+  context: ContextWith<"forces">,
   { file, cluster, caller, silences }: DeployInput,
 ): Promise<FileComparison> {
   const compared = await compareFleet(context, file, cluster, { isDeployed: true });
-  const { secrets, signer, unlisted, untouched, mistakes } = compared;
+  const { secrets, signer, unlisted, untouched, mistakes, isInvalid } = compared;
+  if (isInvalid && !context.settings.forces) refuseMistakes(context, mistakes, BEFORE_DRY_RUN);
   const steps = compared.steps.filter(({ name }) => !untouched.includes(name));
   await requireSharers(context, file, { secrets: secrets?.planned ?? [], cluster });
   const drafts = new Map(file.wanted.map(({ draft }) => [draft.name, draft]));

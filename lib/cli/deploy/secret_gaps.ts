@@ -11,9 +11,6 @@ import type { FileComparison } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { describeLaterStep } from "./later_step.ts";
 
-/** Why `deploy` refuses a plan with gaps. */
-export const LACKS_SECRET = "a member lacks a secret that it needs";
-
 /** Describes each gap with its remedy. The deployment itself sends the secrets that its file lists. */
 export async function listSecretGaps(
   context: CommandContext,

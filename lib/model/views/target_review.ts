@@ -53,12 +53,16 @@ export interface TargetReview {
 /** One part of a target that matches no member. */
 interface TargetWarning {
   readonly message: string;
-  /** For a name or pattern of members: the known one that resembles it. */
+  /** For a name, a pattern or a value: the known one that resembles it. */
   readonly nearest?: string | undefined;
   /** As `mistake` in `TargetReview`. */
   readonly isMistake?: boolean;
   /** For a mistake in a condition that excludes members, or has an empty pattern. */
   readonly exclusion?: TargetCondition | undefined;
+  /** The condition that it is about. */
+  readonly condition?: TargetCondition;
+  /** Whether two conditions contradict each other. */
+  readonly isContradiction?: boolean;
   /** Whether its value is no single value, as `db*`. */
   readonly isMalformed?: boolean;
   /** Whether it resembles a known word, and is probably a typo of that. */
@@ -103,6 +107,55 @@ export function reviewTarget(
   };
 }
 
+/**
+ * The first typo that is certain, with the way to insist. Unlike `typo` in `TargetReview`, it is never a tag that
+ * resembles no known one, since members may get that later. `reviewed` is as for `reviewTarget`.
+ */
+export function findKnownTypo(
+  target: Target,
+  members: readonly MemberInfo[],
+  { where, nodes = [] }: Target = target,
+): string | undefined {
+  const isEmpty = !members.some((member) => isTargeted(member, target));
+  const known = [
+    ...where === undefined ? [] : reviewConditions(where, members),
+    ...reviewNames(nodes, members.map(({ name }) => name)),
+  ].find((it) =>
+    isKnownNearMiss(it, isEmpty) || it.isContradiction || (isEmpty && it.isBlank) ||
+    (it.misreadsFact && !isInsisted(it.condition!))
+  );
+  return known && describeNearMiss(known);
+}
+
+/** The first near miss that is certain in the conditions of `only_if` or of a section, with the way to insist. */
+export function findKnownNearMiss(
+  where: string,
+  members: readonly MemberInfo[],
+): { readonly message: string; readonly meant?: string | undefined } | undefined {
+  const isEmpty = !members.some((member) => isTargeted(member, { where }));
+  const known = reviewConditions(where, members).find((it) => isKnownNearMiss(it, isEmpty));
+  const meant = known?.nearest && `${known.condition!.name}=${known.nearest}`;
+  return known && { message: describeNearMiss(known), meant };
+}
+
+/** The known word of which an unknown one is a near miss. */
+export function findMeantWord(word: string, known: readonly string[]): string | undefined {
+  const { nearest, isNearMiss } = compareWord(word, known);
+  return isNearMiss ? nearest : undefined;
+}
+
+function isKnownNearMiss(
+  { isNearMiss, isMistake, condition }: TargetWarning,
+  isEmpty: boolean,
+): boolean {
+  return !!isNearMiss && (!!isMistake || isEmpty) && !(condition && isInsisted(condition));
+}
+
+function describeNearMiss({ message, condition, isNearMiss }: TargetWarning): string {
+  const mayInsist = isNearMiss && condition?.operator.endsWith("=");
+  return mayInsist ? `${message}; ${describeInsisting(condition!)}` : message;
+}
+
 /** As `refusal` in `TargetReview`, for conditions that are not those of a flag. */
 export function findRefusal(where: string, members: readonly Tagged[]): string | undefined {
   return describeRefusal(reviewConditions(where, members));
@@ -145,6 +198,10 @@ function isInsisted({ operator, value }: TargetCondition): boolean {
 function describeInsisting(condition: TargetCondition): string {
   const { name, operator, value } = condition;
   if (hasEmptyPattern(condition)) return `if you mean any value, write ${name}${operator}.*`;
+  if (value === "" && operator.endsWith("=")) {
+    const isSet = operator === "!=" ? "~" : "!~";
+    return `to select the members that have a value, write ${name}${isSet}.+`;
+  }
   const pattern = /^[\w-]*$/.test(value) ? value : "VALUE";
   return `if you mean it, write ${name}${operator.startsWith("!") ? "!~" : "~"}^${pattern}$`;
 }
@@ -207,10 +264,13 @@ function reviewConditions(where: string, members: readonly Tagged[]): TargetWarn
     const excludes = isExclusion(condition, isNegated);
     const warning = reviewFact(condition, known) ?? reviewTag(condition, known) ??
       reviewValue(condition, known, excludes);
-    return warning?.isMistake && excludes ? { ...warning, exclusion: condition } : warning ?? [];
+    if (warning === undefined) return [];
+    return { ...warning, condition, ...warning.isMistake && excludes && { exclusion: condition } };
   });
   const contradiction = findContradiction(expression);
-  return contradiction ? [{ message: contradiction, isMistake: true }, ...found] : found;
+  return contradiction
+    ? [{ message: contradiction, isMistake: true, isContradiction: true }, ...found]
+    : found;
 }
 
 function describeEmptyPattern(condition: TargetCondition): TargetWarning {
@@ -259,7 +319,7 @@ function reviewValue(
   if (!excludes && value === "") {
     return { message: `${unknown}: write a value after ${operator}`, isBlank: true };
   }
-  if (!excludes) return { ...likeness, message: withNearest(unknown, nearest) };
+  if (!excludes) return { ...likeness, nearest, message: withNearest(unknown, nearest) };
   const excludesNone = `${unknown}, so none is excluded`;
   if (value === "") {
     return { message: `${excludesNone}: write a value after ${operator}`, isMistake: true };

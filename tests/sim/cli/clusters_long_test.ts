@@ -513,7 +513,7 @@ Deno.test("Control-C names the schedules that apply has changed, in each format"
   }
 });
 
-Deno.test("the delay of apply passes only between two clusters that change", async () => {
+Deno.test("apply in stages watches only the clusters that change", async () => {
   using sites = await twoClusters();
   const { world, gcheck } = sites;
   const waits = async (clusters, every) => {
@@ -522,10 +522,10 @@ Deno.test("the delay of apply passes only between two clusters that change", asy
     const options = schedules(["base"], { every, "batch-size": "2", "stage-delay": "1m" });
     const { status, stdout } = await gcheck(`-cluster=${clusters} apply f.json`, options);
     assertEquals(status, 0, stdout);
-    // Each cluster that changes also watches its stage for that minute.
+    // Each cluster that changes watches its stage for that minute.
     return Math.floor((clock.nowMs() - startMs) / 60_000);
   };
-  assertEquals([await waits("eu,us", "10s"), await waits("eu,us", "10s")], [3, 0]);
+  assertEquals([await waits("eu,us", "10s"), await waits("eu,us", "10s")], [2, 0]);
   await waits("us", "5s");
   assertEquals(await waits("eu,us", "5s"), 1);
 });

@@ -80,8 +80,10 @@ export interface LoadOptions extends VariableSources {
   readonly isOffline?: boolean;
   /** Whether a warning with `isCertain` is an error. */
   readonly refusesMistakes?: boolean;
+  /** If set, it gets those warnings instead, unless the files also have errors. */
+  readonly onMistake?: (mistake: Problem) => void;
   /** If set, the caller warns of unused variables, once it has loaded all schedules of a fleet file. */
-  readonly sharedVariables?: SharedVariables;
+  readonly sharedVariables?: Pick<SharedVariables, "add">;
   /** The names of those `variables` and `overrides` that the files need not use. */
   readonly optionalVariables?: readonly string[];
   readonly onVariables?: (variables: GivenVariables) => void;
@@ -122,7 +124,7 @@ export async function loadWritten(
 async function loaded(asked: LoadOptions, access: FileAccess): Promise<Loader> {
   const mistakes: Problem[] = [];
   const warn = ({ isCertain, ...warning }: Warning) => {
-    if (isCertain && asked.refusesMistakes) mistakes.push(warning);
+    if (isCertain && (asked.refusesMistakes || asked.onMistake)) mistakes.push(warning);
     else asked.warn?.(warning);
   };
   const options = { ...asked, warn };
@@ -382,10 +384,12 @@ class Loader {
       checks = await subscribeMounted(await this.#spreadFiles(given, checks), checks);
     }
     if (this.#problems.length === 0) this.#warnOfUnusedNames();
-    for (const mistake of this.#mistakes) {
-      this.refuse({ ...mistake, message: adviseForce(mistake.message) });
-    }
     this.#mustUseVariables();
+    const onMistake = this.#problems.length === 0 && this.#options.onMistake;
+    for (const mistake of this.#mistakes) {
+      if (onMistake) onMistake(mistake);
+      else this.refuse({ ...mistake, message: adviseForce(mistake.message) });
+    }
     if (this.#problems.length === 0) {
       const { forBatch, warn } = this.#options;
       const sent = forBatch ? checks.map(withoutSource) : [];

@@ -3,7 +3,7 @@
  * plain strings.
  * @module
  */
-import type { Problem } from "../../../base/errors.ts";
+import type { Problem, Warning } from "../../../base/errors.ts";
 import { CHECK_PROBLEMS_MAX } from "../../../base/limits.ts";
 import { nearWord } from "../../../base/near_word.ts";
 import { quote } from "../../../base/quote.ts";
@@ -141,7 +141,7 @@ export function listLoneNames(
  * Warns about each unused variable whose name is similar to a used one, since the default of the used
  * variable would stay in effect. There is no warning if the same file or section sets both names.
  */
-export function warnOfLoneNames(names: readonly LoneName[], used: ReadonlySet<string>): Problem[] {
+export function warnOfLoneNames(names: readonly LoneName[], used: ReadonlySet<string>): Warning[] {
   const unused = Map.groupBy(names.filter(({ name }) => !used.has(name)), ({ name }) => name);
   return [...unused].flatMap(([name, all]) => {
     // A large file that sets every used variable needs no search.
@@ -153,8 +153,26 @@ export function warnOfLoneNames(names: readonly LoneName[], used: ReadonlySet<st
       ...place(),
       message: `the ${section ? `section ${quote(section)}` : "file"} sets ${quote(name)}, ` +
         `which no check uses; the nearest is ${quote(meant)}`,
+      isCertain: isMisspelling(name, meant),
     }));
   });
+}
+
+/**
+ * Whether a name differs from another only by its letter case and separators, by two swapped letters, or by one letter
+ * inside a word. A file may serve several roles, so `https_port` and `users` may be other variables than `http_port`
+ * and `user`.
+ */
+function isMisspelling(name: string, meant: string): boolean {
+  const [typed, right] = [name, meant].map((each) => each.toLowerCase()) as [string, string];
+  if (typed.replace(/[_-]/g, "") === right.replace(/[_-]/g, "")) return true;
+  const [short, long] = [typed, right].sort((a, b) => a.length - b.length) as [string, string];
+  const edit = (pattern: RegExp, replace: (found: string) => string) =>
+    long.matchAll(pattern).some(({ index, 1: found = "" }) =>
+      long.slice(0, index) + replace(found) + long.slice(index + found.length) === short
+    );
+  return edit(/(?=([a-z]{2}))/g, ([one, other]) => other! + one!) ||
+    (long.length >= 6 && edit(/(?<=[a-z])(?=([a-z])[a-z])/g, () => ""));
 }
 
 /**
@@ -196,7 +214,7 @@ export class SharedVariables {
   }
 
   /** The warnings of `warnOfLoneNames` for the variables that no schedule uses, each only once. */
-  listWarnings(): Problem[] {
+  listWarnings(): Warning[] {
     const isUnused = ({ name }: LoneName) => !this.#loads.some(({ used }) => used.has(name));
     const all = this.#loads.flatMap(({ names, used }) =>
       warnOfLoneNames(names.filter(isUnused), used)

@@ -11,7 +11,7 @@ import { clientNames, NO_VARIABLES } from "../../../checks/variables/names.ts";
 import { bytesText } from "../../../base/byte_size.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { INPUT_MAX_BYTES, RECHECK_DEFAULT_MS } from "../../../base/limits.ts";
-import { makeRefusal, refuseMistakes, warn, warnOfGuesses } from "../../safety_checks.ts";
+import { makeRefusal, refuseMistakes, warnOfGuesses } from "../../safety_checks.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { hasDebian } from "../member_mistakes.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
@@ -45,7 +45,8 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
     );
   }
   const warning = validateCommand && validateWarning(validateCommand);
-  if (warning) warn(context, `flag -validate ${warning}`);
+  const warnings = warning ? [{ ...warning, message: `flag -validate ${warning.message}` }] : [];
+  refuseMistakes(context, warnOfGuesses(context, warnings));
   const listing = await readLargeSource(context, source, destination);
   if (listing?.type === "folder") return await planFolder(context, listing, destination);
   const { warnOfIgnoredCopy } = await import("../../../checks/language/files/ignored_files.ts");

@@ -56,6 +56,7 @@ import {
   reviewTargetFlags,
 } from "../member_review.ts";
 import { dependsOnMembers, reviewOnMembers } from "../member_mistakes.ts";
+import type { FileMistake } from "../check_file.ts";
 import type { TypeLookup } from "../older_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listArtifacts } from "../../../model/artifact.ts";
@@ -77,11 +78,13 @@ export function isForAll({ target, failedOf, limit }: SettingsWith<"failedOf" | 
   return (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
 }
 
-/** Plans `sendChecks`. For checks from files, pass `checkType` to get warnings about older members. */
+/** Plans `sendChecks`. For checks from files, pass `checkType` to get warnings about older members, and
+ * the known mistakes of those files. */
 export async function planChecks(
   given: BatchContext,
   checks: readonly Check[],
   checkType: TypeLookup = () => undefined,
+  inFiles: readonly FileMistake[] = [],
 ): Promise<PlannedChange> {
   const { settings, collector } = given;
   const { failedOf, healthy, rollout, expiresInMs, signKeyFile, wait = true } = settings;
@@ -94,15 +97,12 @@ export async function planChecks(
   );
   // A target that cannot be refused is reviewed beside the batch, which saves a round trip.
   const checksFirst = needsMembers || signKeyFile !== undefined || mayBeRefused(settings.target);
-  if (isReviewed && checksFirst) await reviewTargetFlags(context);
   const chosen = failedOf === undefined
     ? settings
     : await (await import("./failed_of.ts")).failedTarget(context, failedOf);
   if ("exitCode" in chosen) return planNothing(chosen.exitCode);
-  if (checks.some(dependsOnMembers) && settings.command === "check") {
-    const found = await reviewOnMembers(checks, await apiOf(context).members(), chosen.target);
-    refuseMistakes(context, warnOfGuesses(context, found));
-  }
+  refuseMistakes(context, await listMistakes(context, checks, chosen.target, inFiles));
+  if (isReviewed && checksFirst) await reviewTargetFlags(context);
   const guard = settings.healthy === undefined
     ? undefined
     : await (await import("../guard.ts")).guardFor(context, checks, chosen.target);
@@ -137,6 +137,23 @@ export async function planChecks(
       return await show(request).finally(() => warned);
     },
   };
+}
+
+/** All known mistakes of the checks. Warns of the guesses. */
+async function listMistakes(
+  context: ContextWith<"forces">,
+  checks: readonly Check[],
+  target: Target,
+  inFiles: readonly FileMistake[],
+): Promise<string[]> {
+  const inFolders = listArtifacts(checks).length > 0
+    ? await (await import("../upload.ts")).reviewFolders(context, checks)
+    : [];
+  const onMembers = context.settings.command === "check" && checks.some(dependsOnMembers)
+    ? await reviewOnMembers(checks, await apiOf(context).members(), target)
+    : [];
+  const mistakes = [...inFiles, ...inFolders].map(({ message }) => message);
+  return [...new Set(mistakes), ...warnOfGuesses(context, onMembers)];
 }
 
 async function review(

@@ -19,13 +19,12 @@ import {
 } from "../../deploy/file_comparison.ts";
 import { describeOldMembers } from "../../deploy/deploy_output.ts";
 import { planRecord, planText } from "../../deploy/plan_output.ts";
-import { warn } from "../../safety_checks.ts";
-import { findRefusal } from "../../deploy/refusals.ts";
+import { waive, warn } from "../../safety_checks.ts";
+import { listMistakes } from "../../deploy/refusals.ts";
 import type { SchedulePreview } from "../../deploy/preview.ts";
 import { printable } from "../../../base/printable.ts";
 import { shortenId } from "../../../operations/deployments/record.ts";
 import { apiOf } from "../daemon_replies.ts";
-import { listSecretGaps } from "../../deploy/secret_gaps.ts";
 import { findSignatureRefusal } from "../../deploy/signature_refusals.ts";
 import { isIncompleteWithout } from "../../../model/views/long_down.ts";
 
@@ -54,7 +53,7 @@ export function planPreview(
       await warnOfRunning(context, compared);
       warnOfMistakes(context, compared);
       warnOfOldMembers(context, record);
-      await warnOfRefusal(context, compared, previews);
+      if (await warnOfRefusal(context, compared, previews)) return EXIT_CODE.failed;
       return findExitCode(record, compared.facts, {
         isStrict: context.settings.strict ?? false,
         isUnsure: compared.edits.some(({ plan }) => plan.isUnsure),
@@ -83,29 +82,29 @@ function warnOfOldMembers(context: CommandContext, { schedules }: PlanRecord): v
   warn(context, describeOldMembers(describeNames(names, { maxColumns: 200 })));
 }
 
+/** Lists the reasons for which `deploy` would refuse the plan. Resolves with whether there are any. */
 async function warnOfRefusal(
-  context: CommandContext,
+  context: ContextWith<"forces">,
   compared: FileComparison,
   previews: readonly SchedulePreview[],
-): Promise<void> {
+): Promise<boolean> {
   // Only `admin` may ask for the keys, and a plan without `-sign` says nothing about the deploy's key.
   const mayAsk = compared.signer !== undefined && compared.caller.role === "admin";
   const untrusted = mayAsk ? await findSignatureRefusal(context, compared, previews) : undefined;
+  const mistakes = await listMistakes(context, compared, previews);
+  const reasons = mistakes.filter((each) => !waive(context, each));
   if (untrusted !== undefined) {
-    warn(context, `deploy would refuse this plan: ${untrusted.problem}: ${untrusted.remedy}`);
+    const reason = `${untrusted.problem}: ${untrusted.remedy}`;
+    if (!untrusted.mayBeForced || !waive(context, reason)) reasons.push(reason);
   }
-  for (const gap of await listSecretGaps(context, compared, previews)) {
-    warn(context, `deploy would refuse this plan: ${gap}`);
-  }
-  for (const each of compared.mistakes) warn(context, `deploy would refuse this plan: ${each}`);
-  const refusal = findRefusal(previews, compared.facts.members);
-  if (refusal !== undefined) warn(context, `deploy would refuse this plan: ${printable(refusal)}`);
   try {
     requireStages(compared);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    warn(context, `deploy would refuse this plan: ${error.message}`);
+    reasons.push(error.message);
   }
+  for (const each of reasons) warn(context, `deploy would refuse this plan: ${each}`);
+  return reasons.length > 0;
 }
 
 function findExitCode(

@@ -17,7 +17,7 @@ import {
 import { unknownSchedule } from "../../../monitoring/collectors/selection.ts";
 import { listPresent } from "../schedules/known_mistakes.ts";
 import { sharedPathWarnings } from "../../managed_files.ts";
-import { warn } from "../../safety_checks.ts";
+import { refuseMistakes, warn } from "../../safety_checks.ts";
 import type { ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import type { Wanted } from "../schedules/schedule_reader.ts";
@@ -44,7 +44,7 @@ const SOURCE_BYTES = 200;
 /** Plans the command. Raises each usage error before anything is sent. */
 export async function planRollback(given: ContextOf<"rollback">): Promise<PlannedChange> {
   const context = explainSlowRequests(given);
-  const { argument: name, rollsBackTo, dryRun, forces } = context.settings;
+  const { argument: name, rollsBackTo, dryRun } = context.settings;
   if (name === undefined && rollsBackTo === undefined && !context.interactive && !dryRun) {
     throw refuse("without a terminal, rollback needs a SCHEDULE or -to ID");
   }
@@ -83,7 +83,7 @@ export async function planRollback(given: ContextOf<"rollback">): Promise<Planne
   for (const goal of orderGoals(all, goals)) {
     wanted.push(await restoreSchedule(context, goal, { cluster, all }));
   }
-  if (!forces && !dryRun) requireNoNewConflict(wanted, stored, cluster);
+  if (!dryRun) requireNoNewConflict(context, wanted, stored, cluster);
   const file = { wanted, listsAllSchedules: false, rollback, repeats };
   const compared = await compareInput(context, { ...state, file });
   return dryRun ? planPreview(context, compared) : planCompared(context, compared);
@@ -140,6 +140,7 @@ function describeRollback(name: string | undefined, restored: Deployment | undef
 
 /** A file that has moved to another schedule since would otherwise alternate between both versions. */
 function requireNoNewConflict(
+  context: ContextOf<"rollback">,
   wanted: readonly Wanted[],
   stored: readonly Stored[],
   { members }: ClusterFacts,
@@ -149,8 +150,6 @@ function requireNoNewConflict(
     wanted.find(({ draft }) => draft.name === each.name)?.draft ?? each
   );
   const known = new Set(sharedPathWarnings(before, members).map(({ message }) => message));
-  const conflict = sharedPathWarnings(after, members).map(({ message }) => message).find((each) =>
-    !known.has(each)
-  );
-  if (conflict !== undefined) throw refuse(`after this rollback, ${conflict}, or give -force`);
+  const conflicts = sharedPathWarnings(after, members).filter(({ message }) => !known.has(message));
+  refuseMistakes(context, conflicts.map(({ message }) => `after this rollback, ${message}`));
 }

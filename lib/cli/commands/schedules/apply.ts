@@ -15,11 +15,12 @@ import {
   type ScheduleChange,
 } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
-import { askOrWarn, refuseMistakes, warn } from "../../safety_checks.ts";
+import { askOrWarn, refuseMistakes } from "../../safety_checks.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { ContextOf } from "../context.ts";
 import { printNextRuns } from "./next_runs.ts";
 import { readCluster, writePlan } from "./schedule_plan.ts";
+import { listTested, readRunning } from "./tested_schedules.ts";
 import { deriveContext } from "../derived_context.ts";
 import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
@@ -41,7 +42,10 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
   const { argument = "", dryRun, showsFiles } = context.settings;
   const listing = await listFleet(context, argument, await readSource(context, argument));
   const names = listing.selected.map(({ name }) => name);
-  const cluster = await readCluster(context, { names, all: true });
+  const [cluster, running] = await Promise.all([
+    readCluster(context, { names, all: true }),
+    readRunning(context),
+  ]);
   const file = await readFleetFile(context, listing, cluster);
   if (file === undefined) return planNothing(invalidChecks(context));
   const { wanted } = file;
@@ -56,9 +60,8 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
   if (showsFiles && steps.some(({ plan }) => plan.next.present && plan.current.hidden)) {
     throw new UsageError("flag -diff needs an admin token: leave it out");
   }
-  if (dryRun && !context.settings.forces) {
-    for (const each of mistakes) warn(context, `apply would refuse this: ${each}`);
-  } else refuseMistakes(context, mistakes);
+  const tested = listTested(context, running, steps.map(({ plan }) => plan));
+  refuseMistakes(context, [...mistakes, ...tested]);
   await askOrWarn(context, describeOtherOrigins(file, steps.map(({ plan }) => plan), cluster));
   return {
     needs: dryRun ? undefined : "admin",

@@ -5,18 +5,15 @@
 import { UsageError } from "../../../base/errors.ts";
 import { withSource } from "../../../base/flag_errors.ts";
 import { matchesPattern } from "../../../model/node_patterns.ts";
-import { type Definition, SCHEDULES_MAX } from "../../../operations/schedules/definition.ts";
+import { SCHEDULES_MAX } from "../../../operations/schedules/definition.ts";
 import { listCoveringChecks } from "../../managed_files.ts";
 import { type Signer, signerOf } from "../../signed_submission.ts";
-import { listOmissions, listPresent, reviewSharedPaths } from "./known_mistakes.ts";
+import { listPresent } from "./known_mistakes.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
-import { warn } from "../../safety_checks.ts";
-import { checkScheduleGuard } from "../guard.ts";
-import { checkSameTags, checkTarget, reviewChecks } from "./schedule_draft.ts";
+import { type Review, reviewChange } from "./review.ts";
 import {
   type ClusterFacts,
   compareHidden,
-  type Draft,
   type Plan,
   planChange,
   readIfPossible,
@@ -46,7 +43,7 @@ export interface FleetStep {
 }
 
 /** How a cluster is to change for a fleet file. */
-export interface FleetChange {
+export interface FleetChange extends Review {
   /** In the order in which they are sent. */
   readonly steps: readonly FleetStep[];
   readonly secrets: FleetSecrets | undefined;
@@ -55,8 +52,6 @@ export interface FleetChange {
   readonly unlisted: readonly string[];
   /** The unchanged schedules outside the limit of the key. A deployment has no steps for them. */
   readonly untouched: readonly string[];
-  /** The known mistakes of the change, which need `-force`. */
-  readonly mistakes: readonly string[];
 }
 
 /** Compares a file with the cluster. Raises `UsageError`. */
@@ -66,7 +61,7 @@ export async function compareFleet(
   cluster: ClusterFacts,
   { isDeployed = false } = {},
 ): Promise<FleetChange> {
-  const { wanted, secrets: values, listsAllSchedules, origin, rollback } = file;
+  const { wanted, secrets: values, listsAllSchedules, origin } = file;
   const names = wanted.map(({ draft }) => draft.name);
   const plans = await planSchedules(context, wanted, cluster);
   const signer = await signerOf(context);
@@ -79,15 +74,6 @@ export async function compareFleet(
     : [];
   const isPruned = ({ name }: { readonly name: string }) =>
     context.settings.prunes && own.includes(name);
-  const changed = wanted.filter((_, at) => plans[at]!.change.change !== "unchanged");
-  const isChanged = (name: string) =>
-    isPruned({ name }) || changed.some(({ draft }) => draft.name === name);
-  const kept = cluster.schedules.filter((each) => !isPruned(each));
-  const schedules = [...wanted.map(({ draft }) => draft), ...kept];
-  for (const { place, draft } of wanted) {
-    if (!isChanged(draft.name) && !(draft.guard && isChanged(draft.guard.schedule))) continue;
-    withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
-  }
   const removals = unlisted.filter(isPruned).map((stored) => planRemoval(context, stored));
   // A deployment stores the versions that it removes.
   for (const { plan } of isDeployed ? removals : []) await verifySchedule(context, plan);
@@ -119,35 +105,10 @@ export async function compareFleet(
     const recordOrigin = () => recordOrigins(context, file, { plans: [plan], cluster, signer });
     return { ...step, plan, recordOrigin };
   });
-  const { members } = cluster;
-  const mistakes = [
-    ...listOmissions({ origin, wanted }, plans, cluster),
-    ...reviewSharedPaths(context, { stored: [...plans, ...unlisted], after: remaining, members }),
-  ];
-  for (const { draft } of changed.filter(({ draft }) => !draft.uncompared)) {
-    const { present } = plans.find(({ name }) => name === draft.name)!.versions;
-    mistakes.push(...await reviewNewChecks(context, draft, { present, members }));
-  }
-  // A rollback restores a version as it was.
-  if (rollback !== undefined) mistakes.splice(0).forEach((each) => warn(context, each));
+  const removed = unlisted.filter(isPruned);
+  const review = await reviewChange(context, { file, plans, staying, removed, cluster });
   const others = own.filter((name) => !isPruned({ name }));
-  return { steps, secrets, signer, unlisted: others, untouched: outside, mistakes };
-}
-
-/** The known mistakes of a draft, except those that the stored version has too. */
-async function reviewNewChecks(
-  context: CommandContext,
-  draft: Draft,
-  { present, members }: Pick<ClusterFacts, "members"> & {
-    readonly present: Definition | undefined;
-  },
-): Promise<string[]> {
-  const head = `schedule ${draft.name}: `;
-  const found = await reviewChecks(context, draft, members, head);
-  if (found.length === 0 || present === undefined) return found;
-  const quiet = deriveContext(context, { printError() {} });
-  const stored = await reviewChecks(quiet, { ...present, name: draft.name }, members, head);
-  return found.filter((each) => !stored.includes(each));
+  return { steps, secrets, signer, unlisted: others, untouched: outside, ...review };
 }
 
 async function planSchedules(
@@ -183,13 +144,9 @@ export async function planWanted(
   cluster: ClusterFacts,
 ): Promise<Plan> {
   const facts = { ...cluster, ...await readStored(context, draft.name, cluster) };
-  return await withSource(place, async () => {
+  return await withSource(place, () => {
     refuseClusterNames(context, cluster);
-    const plan = await planChange(context, draft, facts);
-    if (plan.change.change === "unchanged") return plan;
-    checkTarget(context, cluster.members, `schedule ${facts.name}: `);
-    checkSameTags(context, draft, cluster.members, `schedule ${facts.name}: `);
-    return plan;
+    return planChange(context, draft, facts);
   });
 }
 

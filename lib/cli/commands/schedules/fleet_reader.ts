@@ -16,7 +16,7 @@ import {
   parseFleetSecrets,
 } from "../../fleet_file.ts";
 import { warn } from "../../safety_checks.ts";
-import { printWarning } from "../check_file.ts";
+import { type FileMistake, printWarning, toFileMistake } from "../check_file.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import type { ClusterFacts } from "./schedule_plan.ts";
 import { checkUnsetNames, readSchedule, type Wanted } from "./schedule_reader.ts";
@@ -155,8 +155,12 @@ export async function readFleet(
   checkUnsetNames(context, wanted);
   // A variable that seems to be unused may belong to an omitted schedule.
   const warnings = omitted.length === 0 ? sharedVariables.listWarnings() : [];
-  for (const each of warnings) printWarning(context, shownPath(path), each);
-  return wanted;
+  const shared: FileMistake[] = [];
+  for (const each of warnings) {
+    if (each.isCertain) shared.push(toFileMistake(shownPath(path), each));
+    else printWarning(context, shownPath(path), each);
+  }
+  return wanted.map((each) => ({ ...each, mistakes: [...each.mistakes ?? [], ...shared] }));
 }
 
 /** Whether the files of these schedules refer to a variable. Their errors do not matter. */

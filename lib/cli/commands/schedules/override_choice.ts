@@ -75,7 +75,7 @@ export class OverrideChoice {
     const unknown = stored.unknown.filter((it) => !unset.includes(it) && !Object.hasOwn(given, it));
     if (this.#staying.length > 0) {
       const values = { ...toValues(this.#staying), ...given };
-      const { variables } = await this.tryLoad(values, { isOffline: true });
+      const { variables } = await this.#tryLoad(values, { isOffline: true });
       this.#staying = this.#staying.filter((override) => {
         const own = variables?.findOwnValue(override.name)?.digest;
         return own === undefined || own === (override[kind] ?? own);
@@ -109,29 +109,29 @@ export class OverrideChoice {
     const all = [...staying.filter(({ name }) => !flags.some((it) => it.name === name)), ...flags]
       .sort((a, b) => a.name < b.name ? -1 : 1);
     const mayBeIdle = diffOverrides(staying, all).length > 0 && this.#isStored(checks);
-    const isIdle = mayBeIdle && this.#isStored((await this.tryLoad(toValues(staying))).checks);
+    const isIdle = mayBeIdle && this.#isStored((await this.#tryLoad(toValues(staying))).checks);
     return isIdle ? staying : all;
   }
 
   /** The names of the checks that differ from the stored ones. */
-  listChanged(checks: readonly Check[]): Set<string | undefined> {
+  #listChanged(checks: readonly Check[]): Set<string | undefined> {
     const { definition, isHidden } = this.#request.stored;
     const sent = roundTripChecks(isHidden ? checks.map(checkForViewers) : checks);
     return new Set(diffChecks(definition?.checks ?? [], sent).map(({ check }) => check));
   }
 
   /** Loads the files with these values. */
-  tryLoad(overrides: TextValues, { isOffline = false } = {}): Promise<TrialLoad> {
+  #tryLoad(overrides: TextValues, { isOffline = false } = {}): Promise<TrialLoad> {
     return tryLoad(this.#context, { ...this.#request.options, isOffline }, overrides);
   }
 
   #isStored(checks: readonly Check[] | undefined): boolean {
-    return checks !== undefined && this.listChanged(checks).size === 0;
+    return checks !== undefined && this.#listChanged(checks).size === 0;
   }
 
   async #doWithout(unknown: readonly string[]): Promise<void> {
     const { name, stored } = this.#request;
-    const { checks, variables } = await this.tryLoad(this.values);
+    const { checks, variables } = await this.#tryLoad(this.values);
     const needed = unknown.filter((each) => variables?.used.has(each));
     if (needed.length === 0 || (!stored.isHidden && this.#isStored(checks))) return;
     if (stored.isForbidden && this.#context.settings.dryRun) return await this.#useSamples(needed);
@@ -148,8 +148,8 @@ export class OverrideChoice {
       { ...this.values, ...Object.fromEntries(names.map((name) => [name, sample])) }
     );
     for (const [first, second] of SAMPLES) {
-      const { checks: one } = await this.tryLoad(fill(first));
-      const { checks: other } = one ? await this.tryLoad(fill(second)) : {};
+      const { checks: one } = await this.#tryLoad(fill(first));
+      const { checks: other } = one ? await this.#tryLoad(fill(second)) : {};
       if (one === undefined || other === undefined) continue;
       const fields = diffChecks(one, other);
       // The value decides which checks there are.

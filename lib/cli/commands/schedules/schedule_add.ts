@@ -3,18 +3,20 @@
  * `deploy -yes`.
  * @module
  */
+import { UsageError } from "../../../base/errors.ts";
+import type { Definition } from "../../../operations/schedules/definition.ts";
+import type { SettingsWith } from "../../client_flags.ts";
 import { changeStatus, printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { askToContinue, refuseMistakes } from "../../safety_checks.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { ContextWith } from "../context.ts";
-import { checkScheduleGuard } from "../guard.ts";
 import { deriveContext } from "../derived_context.ts";
 import { checkUnsetNames, printKept, readSchedule } from "./schedule_reader.ts";
 import { keepOmitted } from "./kept_settings.ts";
-import { listOmissions, listPresent, reviewSharedPaths } from "./known_mistakes.ts";
 import { findRecordedOrigin, locateFile, recordOrigins } from "./origins.ts";
-import { checkSameTags, checkTarget, reviewChecks } from "./schedule_draft.ts";
+import { reviewChange } from "./review.ts";
+import { listTested, readRunning } from "./tested_schedules.ts";
 import {
   findVersionsInEffect,
   planChange,
@@ -30,17 +32,22 @@ import { awaitCopies } from "./artifact_copies.ts";
 import { withFirstResults } from "./first_results.ts";
 import { printNextRuns } from "./next_runs.ts";
 
+type KeptField = "isJob" | "cron" | "timeZone" | "alertAfter";
+
 /** Adds the schedule `name`. Returns the exit code. */
 export async function addSchedule(
-  given: ContextWith<"files" | "resetsOmitted" | "dryRun" | "rollout">,
+  given: ContextWith<"files" | "resetsOmitted" | "dryRun" | "rollout" | KeptField>,
   name: string,
 ): Promise<number> {
   const signer = await signerOf(given);
-  const cluster = await readCluster(given, { names: [name], all: true });
+  const [cluster, running] = await Promise.all([
+    readCluster(given, { names: [name], all: true }),
+    readRunning(given),
+  ]);
   const facts = { ...cluster, ...await readStored(given, name, cluster) };
   const { present, stage } = findVersionsInEffect(facts, facts);
   const existing = given.settings.resetsOmitted ? undefined : present ?? stage?.definition;
-  const settings = existing ? keepOmitted(given.settings, existing) : given.settings;
+  const settings = existing ? keepStored(given.settings, existing) : given.settings;
   const context = deriveContext(given, { settings });
   const read = await readSchedule(context, { name, place: name, cluster });
   if (read === undefined) return invalidChecks(given);
@@ -54,24 +61,14 @@ export async function addSchedule(
     const { planInStages } = await import("../deploy/deploy.ts");
     return await (await planInStages(context, file, source)).send();
   }
-  if (checkTarget(context, facts.members)) await askToContinue(context);
-  checkSameTags(context, draft, facts.members);
-  const inChecks = await reviewChecks(context, draft, facts.members);
-  checkScheduleGuard(draft, facts.schedules, facts.members);
   const plan = withSignature(await planChange(context, draft, facts), signer);
-  const others: Stored[] = [];
+  const staying: Stored[] = [];
   for (const each of mayConflict ? cluster.schedules : []) {
-    if (each.name !== name) others.push(await readIfPossible(context, each.name, cluster));
+    if (each.name !== name) staying.push(await readIfPossible(context, each.name, cluster));
   }
-  refuseMistakes(context, [
-    ...listOmissions(file, [plan], cluster),
-    ...reviewSharedPaths(context, {
-      stored: [facts, ...others],
-      after: [draft, ...listPresent(others)],
-      members: cluster.members,
-    }),
-    ...inChecks,
-  ]);
+  const review = await reviewChange(context, { file, plans: [plan], staying, cluster });
+  refuseMistakes(context, [...review.mistakes, ...listTested(context, running, [plan])]);
+  if (review.isDoubtful) await askToContinue(context);
   printKept(context, read);
   await uploadArtifacts(context, draft.checks);
   const change = await writePlan(plan, signer);
@@ -86,4 +83,20 @@ export async function addSchedule(
   await awaitCopies(plan, change);
   const awaited = await withFirstResults(plan, change);
   return context.settings.output === "text" ? changeStatus(awaited) : printChange(context, awaited);
+}
+
+/** As `keepOmitted`, and also keeps `-job` and `-time-zone`. Raises `UsageError`. */
+function keepStored<Settings extends SettingsWith<KeptField>>(
+  given: Settings,
+  stored: Definition,
+): Settings {
+  const { job: isJob, timing } = stored;
+  if (isJob && given.isJob === undefined && given.alertAfter !== undefined) {
+    throw new UsageError(
+      "flag -alert-after cannot be used for a job, whose failures alert at once: leave it out, or " +
+        "give -job=false",
+    );
+  }
+  const timeZone = timing.type === "cron" && given.cron !== undefined ? timing.zone : undefined;
+  return keepOmitted(given, stored, { isJob, timeZone } as Partial<Settings>);
 }

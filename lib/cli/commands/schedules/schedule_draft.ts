@@ -1,30 +1,24 @@
 /**
- * Makes the draft of a schedule from its flags and files, and reviews it for the members.
+ * Makes the draft of a schedule from its flags and files.
  * @module
  */
-import { reviewOnMembers } from "../member_mistakes.ts";
-import { reviewTarget } from "../../../model/views/target_review.ts";
 import { SCHEDULE_COUNT_MAX } from "../../../base/limits.ts";
 import { checkType } from "../../../checks/registry.ts";
 import type { Check } from "../../../model/check.ts";
 import { HEALTHY_TIMEOUT_MS } from "../../../model/guard.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { inFlag } from "../../../base/flag_errors.ts";
-import { sameOf } from "../../../model/same.ts";
 import { CRON_MAX_BYTES } from "../../../model/schedule_codec.ts";
 import { zoneOffsets } from "../../../operations/schedules/cron.ts";
 import { defaultAlertAfter, makeTimetable } from "../../../operations/schedules/timing.ts";
-import type { MemberInfo } from "../../../model/views/read_model.ts";
 import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
 import { countsLines, type Timing } from "../../../model/views/schedule_model.ts";
 import { SCHEDULE_DEFAULTS } from "../../../model/schedule_defaults.ts";
-import { refuseOrWarnOfTarget, warn, warnOfGuesses } from "../../safety_checks.ts";
+import { warn } from "../../safety_checks.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
 import { readChecks } from "../check_file.ts";
-import type { CommandContext, ContextWith } from "../context.ts";
-import { reviewForMembers } from "../member_review.ts";
+import type { ContextWith } from "../context.ts";
 import type { Draft } from "./schedule_plan.ts";
-import { isTargeted } from "../../../model/views/member_selection.ts";
 import type { CommandField } from "../../client_flags.ts";
 
 /** The schedule of the flags; undefined after its check files had errors. Raises `UsageError`. */
@@ -105,55 +99,4 @@ function requireRuns(timing: Timing & { type: "cron" }, wallMs: number): void {
 function requireSchedulable({ name, type, fields }: Check): void {
   const why = checkType(type)?.whyUnschedulable?.(fields);
   if (why !== undefined) throw new UsageError(`check ${JSON.stringify(name)} ${why}`);
-}
-
-/**
- * Checks the target for typos, and returns whether it may select too many members. A target without members
- * gets only a warning, since they may join later.
- */
-export function checkTarget(
-  context: ContextWith<"forces">,
-  members: readonly MemberInfo[],
-  head = "",
-): boolean {
-  const { target, forces } = context.settings;
-  const { refusal, warnings, isEmpty, isDoubtful, typo } = reviewTarget(target, members);
-  const isRefused = !isEmpty && !forces;
-  refuseOrWarnOfTarget(context, { refusal: isRefused ? refusal : undefined, warnings }, head);
-  if (isEmpty && !typo) warn(context, `${head}the target selects none of the present members`);
-  return isRefused && isDoubtful;
-}
-
-/** Warns of what the members show about the checks, and returns the known mistakes. */
-export async function reviewChecks(
-  context: CommandContext,
-  { checks, target }: Draft,
-  members: readonly MemberInfo[],
-  head = "",
-): Promise<string[]> {
-  for (const each of reviewForMembers(checks, target, members, checkType)) {
-    warn(context, head + each);
-  }
-  const found = await reviewOnMembers(checks, members, target);
-  return warnOfGuesses(context, found.map((each) => ({ ...each, message: head + each.message })));
-}
-
-/** Warns of a `same` whose tag no targeted member has. Members may get the tag later. */
-export function checkSameTags(
-  context: CommandContext,
-  { checks, target }: Draft,
-  members: readonly MemberInfo[],
-  head = "",
-): void {
-  const targeted = members.filter((member) => isTargeted(member, target));
-  if (targeted.length === 0) return;
-  for (const check of checks) {
-    const tag = sameOf(check)?.tag;
-    if (tag === undefined || targeted.some(({ tags }) => Object.hasOwn(tags, tag))) continue;
-    warn(
-      context,
-      `${head}check ${JSON.stringify(check.name)} has same: ${tag}, but no targeted member has ` +
-        "that tag, so all are compared with each other",
-    );
-  }
 }

@@ -20,7 +20,6 @@ import { printOutput } from "../../output.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { planWanted } from "./fleet_comparison.ts";
-import { deriveContext } from "../derived_context.ts";
 import { listFleet, readFleet } from "./fleet_reader.ts";
 import { type ClusterFacts, readCluster, readStored } from "./schedule_plan.ts";
 
@@ -95,9 +94,7 @@ async function lostValues(
   cluster: ClusterFacts,
 ): Promise<string[]> {
   const source = new SourceText(writeYaml({ schedules: new Map([[name, keys]]) }));
-  // A stored schedule may have a known mistake, which must not fail its export.
-  const forced = deriveContext(context, { settings: { ...context.settings, forces: true } });
-  const [wanted] = await readFleet(forced, await listFleet(forced, file, source)) ?? [];
+  const [wanted] = await readFleet(context, await listFleet(context, file, source)) ?? [];
   if (wanted === undefined) throw new UsageError("correct its check file, and add it again");
   const { versions, next } = await planWanted(wanted, cluster);
   return diffDefinitions(versions.present, next.present!)

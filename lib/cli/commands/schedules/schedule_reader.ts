@@ -2,7 +2,7 @@
  * Renders one schedule from its files, with the values of `-var` that are given or that the cluster keeps for it.
  * @module
  */
-import { CheckFileError, UsageError } from "../../../base/errors.ts";
+import { UsageError } from "../../../base/errors.ts";
 import { type ValueSource, withSource } from "../../../base/flag_errors.ts";
 import { quoteWord } from "../../../base/quote.ts";
 import type { GivenVariables, LoadOptions } from "../../../checks/language/files/load.ts";
@@ -12,6 +12,7 @@ import { decodeVersions, listDefinitions } from "../../../operations/schedules/v
 import { describeKeptVariable } from "../../../model/views/variable_changes.ts";
 import { printLine } from "../../schedule_output.ts";
 import { warn } from "../../safety_checks.ts";
+import { collectingMistakes, type FileMistake } from "../check_file.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { findRecordedOrigin, isOfFleet } from "./origins.ts";
@@ -28,6 +29,8 @@ export interface Wanted {
   readonly place: ValueSource;
   readonly draft: Draft;
   readonly variables?: GivenVariables | undefined;
+  /** The known mistakes in its files, for `reviewChange`. */
+  readonly mistakes?: readonly FileMistake[];
   /** The values of an earlier `-var` that stay. */
   readonly kept?: readonly KeptVariableRecord[] | undefined;
   /** What it was rendered for; absent for a stored version. */
@@ -78,12 +81,11 @@ export async function readSchedule(
       onVariables: (each) => {
         variables = each;
       },
-    }).catch((error) => {
-      if (!(error instanceof CheckFileError) || stored.definition === undefined) throw error;
-      return acceptStoredMistakes(choice!, error);
     });
   };
-  const draft = await draftOf(deriveContext(context, { loadChecks }), name);
+  const mistakes: FileMistake[] = [];
+  const reading = collectingMistakes(deriveContext(context, { loadChecks }), mistakes);
+  const draft = await draftOf(reading, name);
   if (draft === undefined || choice === undefined) return undefined;
   const overrides = await choice.listOverrides(draft.checks, variables);
   const { hidden, uncompared } = choice;
@@ -95,6 +97,7 @@ export async function readSchedule(
     place,
     source,
     variables,
+    mistakes,
     draft: {
       ...draft,
       overrides,
@@ -147,21 +150,6 @@ export function checkUnsetNames(
   throw new UsageError(
     `no schedule keeps or uses vars.${unknown}: leave out -unset-var ${unknown}, or correct it`,
   );
-}
-
-/** Resolves with the checks if `error` has only known mistakes that are stored already. Rejects with the others. */
-async function acceptStoredMistakes(
-  choice: OverrideChoice,
-  error: CheckFileError,
-): Promise<readonly Check[]> {
-  const { checks } = await choice.tryLoad(choice.values);
-  if (checks === undefined) throw error;
-  const changed = choice.listChanged(checks);
-  const isStored = (check: string | undefined) =>
-    changed.size === 0 || (!changed.has(check) && checks.some(({ name }) => name === check));
-  const problems = error.problems.filter(({ check }) => !isStored(check));
-  if (problems.length === 0) return checks;
-  throw new CheckFileError(error.message, { problems });
 }
 
 function describeKept(name: string, variables: GivenVariables | undefined): KeptVariableRecord {

@@ -92,7 +92,7 @@ Deno.test("only a new impossible step stops a deployment, and an old failure rol
     bad: managed("/srv/no/x", ""),
   };
   const refused = await run("deploy app.json", 1);
-  assertStringIncludes(refused, "a new step cannot work, so nothing was sent");
+  assertStringIncludes(refused, "a new step cannot work: check");
   assertNotMatch(refused, /canary/);
   assertStringIncludes(await run("deploy app.json -force", 1), "schedule app rolled back");
   assertEquals(lab.texts("/srv/conf"), ["2", "2"]);

@@ -160,7 +160,7 @@ Deno.test("a near miss that selects nobody is refused, but members that may stil
   await run("tags set role=web");
   files["app.json"] = { motd: managed("/srv/motd", "x") };
   const refusal = await run("deploy app.json -target role=wbe", 1);
-  assertMatch(refusal, /nearest known one is "web"\n.*seems to be mistyped, so nothing was sent/);
+  assertMatch(refusal, /nearest known one is "web"\n.*seems to be mistyped.*nothing was sent/);
   assertStringIncludes(await run("deploy app.json -nodes m1", 1), "seems to be mistyped");
   assertStringIncludes(await run("deploy app.json -nodes n7"), 'no member is named "n7"');
   await run("deploy app.json -target role=wbe -force");

@@ -27,7 +27,7 @@ Deno.test("a known mistake needs -force in each command, and a rollback restores
   }
   assertMatch(await run("schedule list"), /no schedule/i);
   await run("validate app.json -force");
-  assertMatch(await run(`${deploy} -force`), /warning: has "{{ port }}"/);
+  assertMatch(await run(`${deploy} -force`), /-force accepts this: app.json.* has "{{ port }}"/);
   files["app.json"] = role("right");
   await run(deploy);
   await run("rollback app");
@@ -60,7 +60,7 @@ Deno.test("a fleet file that drops a target needs -force, or a target of all mem
   await run("deploy fleet.json");
   list({});
   const spread = /would spread to all members: keep its nodes: \["n0"\]/;
-  for (const [line, code] of [["plan", 0], ["apply -dry-run", 0], ["deploy", 1], ["apply", 2]]) {
+  for (const [line, code] of [["plan", 1], ["apply -dry-run", 2], ["deploy", 1], ["apply", 2]]) {
     assertMatch(await run(`${line} fleet.json`, code), spread);
   }
   assertEquals(lab.texts(PATH).map((text) => text === "1"), [true, false]);
@@ -113,7 +113,7 @@ Deno.test("another file of the same name takes a schedule from all its members o
   // The lab has this file in every folder.
   files["app.json"] = role("1");
   await run("deploy live/app.json -nodes n0");
-  assertMatch(await run("plan test/app.json -nodes n1"), /would refuse.*leave all its members/);
+  assertMatch(await run("plan test/app.json -nodes n1", 1), /would refuse.*leave all its members/);
   assertMatch(await run("deploy test/app.json -nodes n1", 1), /from live\/app.json.*give -name/);
   await run("deploy clone/app.json -every 2m");
   await run("deploy clone/app.json -nodes n1");

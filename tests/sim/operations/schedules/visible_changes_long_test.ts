@@ -176,13 +176,13 @@ Deno.test("a rollback in stages changes one member at a time, and stops if it fa
     each.machine.repairHelps = false;
   }
   const bad = await n0.gcheck("schedule rollback app -batch-size 1");
-  assertMatch(bad.stderr, /all members keep the current version/);
+  assertMatch(bad.stdout, /rolling back schedule app/);
   assertEquals([bad.status, world.repairs.length], [1, 1]);
   assert((await n0.gcheck("schedule show app")).stdout.includes("check new"));
   for (const each of world.daemons) each.machine.repairHelps = true;
   await world.pass(10 * 60_000);
   const { status, stdout } = await n0.gcheck("schedule rollback app -batch-size 1");
-  assertMatch(stdout, /stage 3 of app: [^]*\nschedule app rolled back/);
+  assertMatch(stdout, /stage 3 of app: [^]*\nschedule app deployed to 3 members/);
   assertEquals([status, world.repairs.length, mostAtOnce(world.repairs)], [0, 4, 1]);
 });
 
