@@ -13,7 +13,7 @@ import type { TagChange } from "../model/tag_change.ts";
 import type { Silences } from "../monitoring/silences/silences.ts";
 import { coversMember } from "../model/views/silence_model.ts";
 import { BatchOrder } from "./order/batch_order.ts";
-import { BatchRuns } from "./batches/batch_runs.ts";
+import { BatchRuns, type BatchRunsOptions } from "./batches/batch_runs.ts";
 import type { Catalog } from "../operations/schedules/catalog.ts";
 import type { Core } from "./core.ts";
 import { EarlierBatches } from "./batches/earlier_batches.ts";
@@ -23,6 +23,7 @@ import type { GuardedRuns } from "./batches/guarded_runs.ts";
 import { OriginAges } from "./batches/origin_ages.ts";
 import { OriginClocks } from "./batches/origin_clocks.ts";
 import { OrphanedRollouts } from "./batches/orphaned_rollouts.ts";
+import { TrackedBatches, type TrackedBatchesOptions } from "./batches/tracked_batches.ts";
 import type { Running } from "./running.ts";
 import { withStoredChecks } from "./batches/stored_dry_runs.ts";
 
@@ -39,7 +40,7 @@ export class Batches {
 
   readonly order: BatchOrder;
   readonly inputs: StoredInputs;
-  readonly runs: BatchRuns;
+  readonly runs: TrackedBatches;
 
   constructor(core: Core, { runner, detached, values, silences, guarded, catalog }: BatchParts) {
     const { node, events, common, resources: { name, settings, state, trust } } = core;
@@ -75,7 +76,7 @@ export class Batches {
       if (member !== name && common.members.isUp(member)) firstJoin.note();
     });
     const ages = new OriginAges({ batches: dissemination, calls, clock: node.lag.suspendClock });
-    this.runs = new BatchRuns({
+    const options: BatchRunsOptions & Omit<TrackedBatchesOptions, "runs"> = {
       events,
       queue: this.order.queue,
       ageMs: (id) => dissemination.ageMs(id),
@@ -119,7 +120,8 @@ export class Batches {
       report: (id, report) => dissemination.report(id, report),
       clock,
       timers,
-    });
+    };
+    this.runs = new TrackedBatches({ ...options, runs: new BatchRuns(options) });
   }
 
   /** Continues the batches of the last session. `detachedIds` are the actions of its schedules. */

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { checkBatch, checkNamed, testId } from "../../../tests/support/samples/batches.ts";
 import { HeldJournal } from "../../../tests/support/fakes/held_journal.ts";
 import { Disk } from "../../../tests/support/fakes/journal_disk.ts";
-import { makeLoneParts } from "../../../tests/support/fakes/lone_batches.ts";
+import { makeLoneParts, trackBatches } from "../../../tests/support/fakes/lone_batches.ts";
 import { settle, VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { encodeBody, readBody } from "../../model/body.ts";
 import type { CheckResult } from "../../model/check.ts";
@@ -14,7 +14,7 @@ import { HostError, StoreError } from "../../base/errors.ts";
 import type { BatchAccepted, BatchReleased, LocalReport } from "../../gossip/batches/types.ts";
 import { EventBus } from "../../base/event_bus.ts";
 import type { DaemonEvents } from "../events.ts";
-import { BatchRuns, type BatchRunsOptions } from "./batch_runs.ts";
+import type { BatchRunsOptions } from "./batch_runs.ts";
 
 const PASS: CheckResult = { check: "a", outcome: { status: "pass" }, durationMs: 1 };
 const FAIL: CheckResult = { check: "a", outcome: { status: "fail", reason: "no" }, durationMs: 1 };
@@ -35,7 +35,7 @@ function bench(options: Partial<Pick<BatchRunsOptions, "store" | "trust">> = {})
   const runs = new Map<string, { options: Run; end: (...results: CheckResult[]) => void }>();
   const operations: [KeyOperation, BatchId][] = [];
   const events: DaemonEvents = new EventBus();
-  const batches = new BatchRuns({
+  const batches = trackBatches({
     ...makeLoneParts(time),
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
     events,

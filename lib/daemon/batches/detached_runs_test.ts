@@ -4,7 +4,7 @@ import { checkNamed, testId } from "../../../tests/support/samples/batches.ts";
 import { FakeDetached } from "../../../tests/support/fakes/fake_detached.ts";
 import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 import { Disk, hourBatch } from "../../../tests/support/fakes/journal_disk.ts";
-import { makeLoneParts } from "../../../tests/support/fakes/lone_batches.ts";
+import { makeLoneParts, trackBatches } from "../../../tests/support/fakes/lone_batches.ts";
 import { settle } from "../../../tests/support/fakes/virtual_time.ts";
 import { readBody } from "../../model/body.ts";
 import { decodeReport } from "../../model/report.ts";
@@ -14,7 +14,6 @@ import type { BatchAccepted, LocalReport } from "../../gossip/batches/types.ts";
 import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS } from "../../base/limits.ts";
 import { EventBus } from "../../base/event_bus.ts";
 import type { DaemonEvents } from "../events.ts";
-import { BatchRuns } from "./batch_runs.ts";
 
 const ID = testId(1);
 const BATCH = hourBatch(1, [
@@ -38,7 +37,7 @@ function session(disk: Disk, detached: FakeDetached) {
   const journal = disk.boot();
   const runner = new Runner({ host, clock: time, timers: time, maxParallel: 10, detached });
   const events: DaemonEvents = new EventBus();
-  const runs = new BatchRuns({
+  const runs = trackBatches({
     ...makeLoneParts(time),
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
     events,

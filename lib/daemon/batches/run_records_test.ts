@@ -3,7 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { checkBatch, checkNamed, testId } from "../../../tests/support/samples/batches.ts";
 import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 import { HeldJournal } from "../../../tests/support/fakes/held_journal.ts";
-import { makeLoneParts } from "../../../tests/support/fakes/lone_batches.ts";
+import { makeLoneParts, trackBatches } from "../../../tests/support/fakes/lone_batches.ts";
 import { settle, VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { encodeBody, readBody } from "../../model/body.ts";
 import type { ActionEnd } from "../../model/check.ts";
@@ -12,7 +12,6 @@ import { Runner } from "../../checks/runner/runner.ts";
 import type { BatchAccepted, LocalReport } from "../../gossip/batches/types.ts";
 import { EventBus } from "../../base/event_bus.ts";
 import type { DaemonEvents } from "../events.ts";
-import { BatchRuns } from "./batch_runs.ts";
 
 const ID = testId(1);
 const BATCH = checkBatch({
@@ -36,7 +35,7 @@ function bench() {
   const journal = new HeldJournal({ holds: true });
   const reports: LocalReport[] = [];
   const events: DaemonEvents = new EventBus();
-  const runs = new BatchRuns({
+  const runs = trackBatches({
     ...makeLoneParts(time),
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
     events,

@@ -1,6 +1,13 @@
-/** The parts of `BatchRuns` for a member on which no batch waits for another, and none is old. @module */
+/** The batches of a member on which no batch waits for another, and none is old. @module */
+import { BatchRuns } from "../../../lib/daemon/batches/batch_runs.ts";
+import { TrackedBatches } from "../../../lib/daemon/batches/tracked_batches.ts";
 
-/** Spread the result into the options of `BatchRuns`. */
+/** Assembles both classes from the options of both. */
+export function trackBatches(options) {
+  return new TrackedBatches({ ...options, runs: new BatchRuns(options) });
+}
+
+/** Spread the result into the options of `trackBatches`. */
 export function makeLoneParts(clock) {
   const entry = {
     waits: false,
