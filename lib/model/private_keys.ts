@@ -17,7 +17,7 @@ export const PRIVATE_KEY_WARNING =
 const PRIVATE_KEY = new RegExp(
   String.raw`-----BEGIN [A-Z0-9 ]{0,30}PRIVATE KEY(?: BLOCK)?-----(?:\s|\\+[rn])+` +
     String.raw`(?:[A-Za-z0-9+/]{40}|Proc-Type:|Version:|Comment:)|` +
-    String.raw`PuTTY-User-Key-File-\d: \S|AGE-SECRET-KEY-1[A-Z0-9]{58}`,
+    String.raw`PuTTY-User-Key-File-\d: \S+(?:\s|\\+[rn])+Encryption:|AGE-SECRET-KEY-1[A-Z0-9]{58}`,
 );
 
 /** Whether a string or the content of a file contains a private key. */

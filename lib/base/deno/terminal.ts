@@ -53,15 +53,18 @@ export function describeTerminal(): Terminal {
 const STDIN_OFFSET = 'cat "/proc/$1/fdinfo/0" || lsof -a -p "$1" -d 0 -o -Fo';
 
 /**
- * Whether stdin is a regular file that is not empty, and is at offset 0. A `while read` loop, or a shell that
- * reads its script from the file, has moved the offset. Reads nothing. For such a file, it starts a shell.
+ * What stdin is, if it may have input: `pipe` (also a socket, and most here-documents), or `file` for a regular file
+ * that is not empty, and is at offset 0. A `while read` loop, or a shell that reads its script from the file, has
+ * moved the offset. Reads nothing. For such a file, it starts a shell.
  */
-export async function isStdinUnreadFile(): Promise<boolean> {
+export async function findUnreadInput(): Promise<"file" | "pipe" | undefined> {
   // Deno opens /dev/null in place of a closed stdin.
   const status = process.getBuiltinModule("node:fs").fstatSync(0);
-  if (!status.isFile() || status.size === 0) return false;
+  if (status.isFIFO() || status.isSocket()) return "pipe";
+  if (!status.isFile() || status.size === 0) return undefined;
   const { runHelperSync } = await import("./host/helper.ts");
-  return /^(?:pos:\s*|o0[tx])0$/m.test(runHelperSync(STDIN_OFFSET, [String(Deno.pid)]) ?? "");
+  const position = runHelperSync(STDIN_OFFSET, [String(Deno.pid)]) ?? "";
+  return /^(?:pos:\s*|o0[tx])0$/m.test(position) ? "file" : undefined;
 }
 
 /** Reads a line from the terminal of stdin. It is empty at the end of the input, and after an abort. */

@@ -20,7 +20,13 @@ import {
 import type { CheckSource, IncludeEntry, Warn } from "./check_source.ts";
 import { dependencyProblems, expandDependencies } from "./common.ts";
 import { applyIncludeRules, type IncludeRules, type RuledCheck } from "./files/include_rules.ts";
-import { contradict, madeAndRemoved, managedTwice } from "./files/managed_twice.ts";
+import {
+  alwaysUndo,
+  contradict,
+  madeAndRemoved,
+  managedTwice,
+  managesKeys,
+} from "./files/managed_twice.ts";
 import { findRiskyLayouts } from "./files/risky_layouts.ts";
 import { mistakesIn } from "./files/mistakes.ts";
 import { adviseOnPlaybook } from "./files/ansible_habits.ts";
@@ -221,10 +227,15 @@ class CheckFileReader {
     for (const { subject, first, second } of madeAndRemoved(checks, shareMembers)) {
       const found = this.#reader.found.find(({ name }) => name === second.check.name);
       if (found === undefined) continue;
-      const message =
-        `removes ${printable(subject)}, which check ${quote(first.check.name)} creates; they ` +
-        "may keep undoing each other's changes: remove one";
-      this.#problems.warnAtField(found, { field: "absent", message });
+      const [removed, maker] = [
+        `removes ${printable(subject)}`,
+        `check ${quote(first.check.name)}`,
+      ];
+      const isCertain = first.gate === second.gate && alwaysUndo(first.check, second.check);
+      const message = isCertain && managesKeys(first.check)
+        ? `${removed}, but ${maker} manages its keys, and so creates it again; remove that check`
+        : `${removed}, which ${maker} creates; they may keep undoing each other's changes: remove one`;
+      this.#problems.warnAtField(found, { field: "absent", message, isCertain });
     }
   }
 

@@ -165,8 +165,8 @@ export interface CommandContext<Settings extends CommonSettings = CommonSettings
   readonly sourceFiles: () => Promise<SourceFiles>;
   /** Gives up the permission that reading a further source folder would need. */
   readonly onSourcesRead?: () => void;
-  /** For `run`: whether stdin is a regular file that is not empty, and of which nothing has been read. */
-  readonly hasUnreadFile?: boolean;
+  /** For `run`: whether stdin is a pipe, or a regular file that is not empty, and of which nothing has been read. */
+  readonly unreadInput?: "file" | "pipe" | undefined;
   /** Asks the person at the terminal, if `interactive`. Resolves with false after Control-C or `withdrawn`. */
   readonly confirm?: (question: string, withdrawn?: AbortSignal) => Promise<boolean>;
   /** Reads a file with a secret, or stdin for `-`. Raises `UsageError`. */

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Warning } from "../../base/errors.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
 import { quote } from "../../base/quote.ts";
 import { formatProblem } from "../../checks/language/problems.ts";
 import { listTemplates } from "../../checks/templates/packed.ts";
@@ -42,7 +43,6 @@ export async function reviewOnMembers(
   const found = members.length > 0 ? reviewConditions(active, all) : [];
   for (const check of active) {
     if (!hasMemberFile(check)) continue;
-    const { runTrial } = await import("../../checks/language/templates/trial.ts");
     const { warnOfIgnoredFiles } = await import("../../checks/language/files/ignored_files.ts");
     const { listConditions } = await import("../../checks/language/files/include_rules.ts");
     const conditions = listConditions(check, checks);
@@ -51,11 +51,23 @@ export async function reviewOnMembers(
     );
     // Only the member knows whether a condition that is a check is met.
     const isRun = conditions.every(({ type }) => type === "target");
-    for (const { isOfDebian, isCertain, ...fault } of warnOfIgnoredFiles([check])) {
+    for (const { isOfDebian, isCertain, ...fault } of warnOfIgnoredFiles([check], checks)) {
       if (!isOfDebian || !isCertain || !isRun || !hasDebian(own)) continue;
       found.push({ message: formatProblem(fault), isCertain });
     }
+    const { findUnrenderedTag } = await import("../../checks/language/files/unrendered_names.ts");
+    const tag = findUnrenderedTag(
+      check.fields,
+      (it) => own.some(({ tags }) => Object.hasOwn(tags, it)),
+    );
+    if (tag) {
+      found.push({
+        ...tag,
+        message: formatProblem({ ...tag, check: check.name, field: "source" }),
+      });
+    }
     for (const template of listMemberTemplates(check)) {
+      const { runTrial } = await import("../../checks/language/templates/trial.ts");
       for (const { offset, message, isCertain, needsMembers } of runTrial(template, own).warnings) {
         if (!needsMembers) continue;
         const line = template.text.slice(0, offset).split("\n").length;
@@ -126,11 +138,16 @@ function listSectionTargets(check: Check): Target[] {
 
 /** Whether a check writes a file whose effect depends on the member. */
 function hasMemberFile(check: Check): boolean {
-  return isCronFile(check) || listMemberTemplates(check).length > 0;
+  return isCronFile(check) || hasRawContent(check) || listMemberTemplates(check).length > 0;
 }
 
 function isCronFile({ fields: { path } }: Check): boolean {
   return typeof path === "string" && path.startsWith("/etc/cron.");
+}
+
+/** Whether a check has a content in base64, as a `source` with double braces is. */
+function hasRawContent({ fields: { content = null } }: Check): boolean {
+  return isObject(content) && "base64" in content;
 }
 
 function listMemberTemplates(check: Check): ReturnType<typeof listTemplates> {

@@ -52,6 +52,8 @@ Deno.test("a known mistake is refused everywhere, and the line that the message 
     ["schedule add a -file f -every 1h -target role!=", "role!~^$", "schedule list"],
     ["silence add -for 1h -target rol!=db", "rol!~^db$", "silence add -for 1h -target rol!~^db$"],
     ["run rm x -nodes web-1", "put -- before", "run -- rm x -nodes web-1"],
+    ["run rm x --nodes web-*", 'before "run"', "--nodes web-* run rm x"],
+    ["run rm x --target=role=db", "put -- before", "run -- rm x --target=role=db"],
     ["run rm x -dry-run", "put -- before", "run -- rm x -dry-run"],
     ["run web-2 uptime", '"-nodes web-2"', "run -- web-2 uptime"],
     ["run reboot", "put -- before", "run -- reboot"],
@@ -101,6 +103,8 @@ Deno.test("a guess stops no script, and asks on a terminal", async () => {
   using world = await startCluster();
   const lines = [
     "run certbot renew --dry-run",
+    "run srun --nodes 4 hostname",
+    "run build --target arch=riscv",
     "-target canary!=true run true",
     "silence add -nodes web-3 -for 1h",
     "schedule add a -file f -every 1h -target role!=lb",
@@ -116,11 +120,52 @@ Deno.test("a guess stops no script, and asks on a terminal", async () => {
 
 Deno.test("run refuses an unread file on stdin, unless something reads it", async () => {
   using world = await startCluster();
-  const context = { hasUnreadFile: true };
+  const context = { unreadInput: "file" };
   assertMatch(await world.send("run cat", context), /^2 .*-stdin.*<\/dev\/null/);
   for (const line of ["-stdin run cat", "run -script /dev/stdin"]) {
     assertEquals(await world.send(line, context), "sent", line);
   }
+});
+
+Deno.test("run refuses an unsent pipe only if its first command would write it to a file", async () => {
+  using world = await startCluster();
+  const context = { unreadInput: "pipe" };
+  const writers = ["cat >/a", "cat>>/a", "cat - > '/a b' && true", "sudo tee -a /a >/dev/null"];
+  for (const words of [...writers.map((it) => [it]), ["tee", "/a"], ["sh", "-c", "cat >/a"]]) {
+    assertMatch(
+      await world.send(["run", ...words], context),
+      /^2 .*-stdin.*<\/dev\/null/,
+      words[0],
+    );
+    const advised = await world.send(["-stdin", "run", ...words], context);
+    assertEquals([advised, await world.send(["run", ...words])], ["sent", "sent"]);
+  }
+  const others = [
+    "cat",
+    "cat /a >/b",
+    "cat >/a <<END",
+    "tee /a </b",
+    "echo 1 | tee /a",
+    "catman >/a",
+  ];
+  for (const command of [...others, "cat >/dev/null", "tee --version"]) {
+    assertEquals(await world.send(["run", command], context), "sent", command);
+  }
+});
+
+Deno.test("a tag in a source is refused only if a member has it", async () => {
+  using world = await startCluster();
+  async function send(text, path = "/etc/shipper.yaml") {
+    const content = { base64: btoa(text) };
+    const file = { conf: { type: "file_equals", path, content, mode: "0644", repair: true } };
+    const { status, stderr } = await world.daemons[0].gcheck("schedule add a -file f -every 1h", {
+      file,
+    });
+    return `${status} ${stderr}`;
+  }
+  assertMatch(await send("{{ tags.host }} {{ tags.role }}"), /^2 .*tags\.role.*use template/);
+  assertEquals(await send("{{ tags.host }} ${{ tags.role }}"), "0 ");
+  assertMatch(await send("{{ tags.role }}", "/srv/page.j2"), /^0 .*warning/);
 });
 
 Deno.test("no right command line is refused", async () => {

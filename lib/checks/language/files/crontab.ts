@@ -40,6 +40,13 @@ function splitLines(text: string): string[] {
   );
 }
 
+/** Whether a text has a line that begins like a job. A script, a file of settings and a note have none. */
+export function hasJob(text: string): boolean {
+  return splitLines(text).some((line) =>
+    /^[ \t]*-?(?:@[a-z]+|(?:[\d*]|\{\{)\S*[ \t]+[\d*{]\S*)[ \t]|^[ \t]*\{\{\}\}[ \t]+\w/i.test(line)
+  );
+}
+
 /** Describes the first fault that any crontab can have; undefined if there is none. */
 export function judgeCrontab(text: string): Warning | undefined {
   const message = findFault(text);

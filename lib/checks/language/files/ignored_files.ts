@@ -12,7 +12,7 @@ import type { Check, FieldValue } from "../../../model/check.ts";
 import { INPUT } from "../../probes/command_input.ts";
 import { findManagedPath, findRepair } from "../../repairs/traits.ts";
 import { isPackedTemplate, unpackTemplate } from "../../templates/packed.ts";
-import { judgeCrontab, judgeSystemCrontab } from "./crontab.ts";
+import { hasJob, judgeCrontab, judgeSystemCrontab } from "./crontab.ts";
 
 /** A program that reads the files of some paths, and what it demands of them. */
 interface FileReader {
@@ -24,6 +24,8 @@ interface FileReader {
   readonly judgeMode?: (mode: number, group: string) => string | undefined;
   readonly needsRoot?: boolean;
   readonly needsLastNewline?: boolean;
+  /** Whether a file is one for this program, and not a helper or a note that lies in its folder. Default: yes. */
+  readonly isInput?: (file: { text: string; isExecutable: boolean }) => boolean;
   /** Describes a wrong content, to follow the name of its field. It quotes nothing, since the file may be secret. */
   readonly judgeText?: (text: string, name: string) => Warning | undefined;
 }
@@ -62,11 +64,13 @@ const READERS: readonly FileReader[] = [{
   needsRoot: true,
   needsLastNewline: true,
   judgeText: judgeSystemCrontab,
+  isInput: ({ text }) => hasJob(text),
 }, {
   program: "cron",
   path: /^\/etc\/cron\.(?:hourly|daily|weekly|monthly|yearly)\/([^/]+)$/,
   name: CRON_NAME,
   judgeMode: (mode) => mode & 0o111 ? undefined : 'it is not executable; use "0755"',
+  isInput: ({ text, isExecutable }) => isExecutable || /^.{0,3}#!/.test(text),
 }, {
   program: "cron",
   path: /^\/var\/spool\/cron\/crontabs\/[^/]+$/,
@@ -112,8 +116,11 @@ export interface IgnoredFile extends Warning {
   readonly isOfDebian?: boolean | undefined;
 }
 
-/** Returns a warning for each reason why its reader will ignore the file of a check. */
-export function warnOfIgnoredFiles(checks: readonly Check[]): IgnoredFile[] {
+/** Returns a warning for each reason why its reader will ignore the file of a check. `all` is its whole role. */
+export function warnOfIgnoredFiles(
+  checks: readonly Check[],
+  all: readonly Check[] = checks,
+): IgnoredFile[] {
   const omitting = new Map(checks.flatMap((check) => {
     const paths = check.skip ? [] : findRepair(check)?.listOmittedFiles?.(check.fields) ?? [];
     return paths.map((path) => [path, check.name]);
@@ -134,7 +141,12 @@ export function warnOfIgnoredFiles(checks: readonly Check[]): IgnoredFile[] {
     const name = reader.path.exec(path)![1] ?? "";
     // A hidden file, such as .placeholder, is meant to be ignored.
     if (name.startsWith(".")) return [];
-    return listFaults(check, reader, name).map((fault) => ({ check: check.name, ...fault }));
+    const faults = listFaults(check, reader, name);
+    // A job that names a file beside it runs or reads that file itself.
+    const isHelper = faults.length > 0 && reader.name?.wrong.test(name) &&
+      reader.program === "cron" &&
+      all.some((other) => other !== check && readText(other.fields.content).includes(path));
+    return isHelper ? [] : faults.map((fault) => ({ check: check.name, ...fault }));
   });
 }
 
@@ -168,9 +180,13 @@ function fillReferences(path: string): string {
 function listFaults({ fields }: Check, reader: FileReader, name: string): IgnoredFile[] {
   const faults: IgnoredFile[] = [];
   const { path, mode, owner = "root", group = "root", content } = fields;
+  const text = content === undefined ? readLines(fields.lines) : readText(content);
+  const isOctal = typeof mode === "string" && /^[0-7]+$/.test(mode);
+  const isExecutable = isOctal && (parseInt(mode, 8) & 0o111) !== 0;
   // A check that writes no job or rule may be meant to switch off the file of a package.
-  const isCertain = isMeantToBeRead(String(path)) &&
+  const isMeant = isMeantToBeRead(String(path)) &&
     (content ?? fields.lines ?? fields.linked_to ?? "") !== "";
+  const isCertain = isMeant && (text === "" || (reader.isInput?.({ text, isExecutable }) ?? true));
   const add = (field: string, what: string, rest: string, isOfDebian?: boolean) => {
     const program = isOfDebian ? DEBIAN_CRON : reader.program;
     const message = `${what}, so ${program} ignores the file${rest}`;
@@ -180,7 +196,6 @@ function listFaults({ fields }: Check, reader: FileReader, name: string): Ignore
     const { advice, isOfDebian } = reader.name;
     add("path", `is ${quote(String(path))}`, `; in its name, ${advice}`, isOfDebian);
   }
-  const isOctal = typeof mode === "string" && /^[0-7]+$/.test(mode);
   const fault = isOctal && reader.judgeMode?.(parseInt(mode, 8), String(group));
   if (fault) add("mode", `is ${quote(mode)}`, `: ${fault}`);
   if (reader.needsRoot && !isRoot(String(owner))) {
@@ -190,11 +205,9 @@ function listFaults({ fields }: Check, reader: FileReader, name: string): Ignore
     add("content", "has no newline after its last line", "; add one");
   }
   const field = content === undefined ? "lines" : "content";
-  const found = reader.judgeText?.(
-    content === undefined ? readLines(fields.lines) : readText(content),
-    name,
-  );
-  return found ? [...faults, { ...found, field, isCertain: isCertain && found.isCertain }] : faults;
+  const isRead = isCertain || !reader.name?.wrong.test(name) || reader.isInput === undefined;
+  const found = isRead ? reader.judgeText?.(text, name) : undefined;
+  return found ? [...faults, { ...found, field, isCertain: isMeant && found.isCertain }] : faults;
 }
 
 /** apt tells the format of a key from the ending of its file. */
@@ -232,11 +245,12 @@ function lacksLastNewline(content: FieldValue | undefined): boolean {
   return last !== "" && !last.startsWith("#") && !last.endsWith("}}");
 }
 
-/** Empty if the text is not at hand. */
 /** The text of a field `content`; empty for an artifact. */
 export function readText(content: FieldValue | undefined): string {
   if (content === undefined || typeof content === "string") return content ?? "";
   if (isPackedTemplate(content)) return unpackTemplate(content).text;
+  // A member may have to fill in the base64.
+  if (isObject(content) && String(content.base64).includes("{{")) return "";
   const bytes = INPUT.read(content);
   return bytes instanceof Uint8Array ? decodeLatin1(bytes) : "";
 }

@@ -12,6 +12,7 @@ async function judge({ role, t = "", vars = {} }, options = {}): Promise<string>
       paths: ["role.json"],
       variableFiles: ["vars.json"],
       isOffline: true,
+      forBatch: true,
       refusesMistakes: true,
       warn() {
         verdict = "warned";
@@ -50,6 +51,19 @@ const folder = (path, repair = true) =>
 const twice = (more) => ({
   role: { a: conf({ content: "1" }), b: conf({ content: "2", ...more }) },
 });
+const users = (more) => ({
+  role: {
+    gone: { type: "user", name: "bob", absent: true, repair: true },
+    keys: { type: "user", name: "bob", ssh_keys: [], only_these_keys: true, repair: true, ...more },
+  },
+});
+const packages = (more) => ({
+  role: {
+    gone: { type: "package", name: "ntp", absent: true, repair: true },
+    there: { type: "package", name: ["curl", "ntp"], repair: true, ...more },
+  },
+});
+const KEY = `-----BEGIN PRIVATE KEY-----\n${"A".repeat(64)}\n`;
 
 /** Each row has a known mistake, and then similar roles that may be right. */
 const ROWS = {
@@ -84,11 +98,32 @@ const ROWS = {
   ],
   "a reference in a source": [
     source("{{ item.a }} {{secrets.db}}"),
-    source("${{ secrets.db }}"),
     source("{{ vars.other }}"),
     source("{{ node.name }}", { path: "/srv/tree.vue" }),
+    source("{{ tags.host }}"),
   ],
-  "a reference in a variable": [variables({ a: "{{secrets.db}}" }), variables({ a: "{{item.a}}" })],
+  "a variable in a source": [source("${{ vars.a }} {{ vars.port }}")],
+  "a fact in a source": [source("{{ facts.os | upper }}")],
+  "a variable in a variable": [
+    variables({ a: "{{vars.b}}", b: 1 }),
+    variables({ a: "{{vars.b}}" }),
+  ],
+  "the keys of a removed user": [
+    users({ after: "gone" }),
+    users({ only_if: { type: "user", name: "bob" } }),
+  ],
+  "a package that is installed and removed": [packages({}), packages({ after: "gone" })],
+  "a script with CR LF": [content("#!/bin/sh\r\ntrue\r\n", { mode: "0755" })],
+  "a template of a script with CR LF": [
+    check(conf({ template: "t", mode: "0700" }), { t: "\ufeff#!/bin/sh\r\n{{node.name}}" }),
+  ],
+  "a script with a byte order mark": [source("\ufeff#!/bin/sh\n", { mode: "0750" })],
+  "a private key": [source(KEY)],
+  "a reference in a variable": [
+    variables({ a: "{{secrets.db}}" }),
+    variables({ a: "{{item.a}}" }),
+    variables({ a: "{{ tags.host }}" }),
+  ],
   "an empty name in a path": [
     folder("/srv/app/{{vars.d}}"),
     folder("/srv/app/{{vars.d}}", false),
@@ -100,13 +135,16 @@ const ROWS = {
   "a cron file without its last newline": [cron(JOB.trim())],
   "a wrong time": [cron("0 24 * * * root /job\n")],
   "a job without a user": [cron("0 3 * * * /job\n"), cron("0 3 * * * test /job\n")],
-  "a name that Debian's cron ignores": [
+  "a crontab that others can write": [
+    cron(JOB, { mode: "0664" }),
+    cron(JOB, { path: "/etc/cron.d/a.disabled", mode: "0664" }),
+    // Only the members show whether the cron is Debian's.
     cron(JOB, { path: "/etc/cron.d/a.cron" }),
-    cron(JOB, { path: "/etc/cron.d/a.cron", only_if: "os_family=redhat" }),
-    cron(JOB, { path: "/etc/cron.d/a.disabled" }),
+    cron("KEEP=7", { path: "/etc/cron.d/a.env", owner: "app" }),
   ],
   "a script that is not executable": [
-    content("true", { path: "/etc/cron.daily/a" }),
+    content("#!/bin/sh\ntrue", { path: "/etc/cron.daily/a" }),
+    content("Do not edit.", { path: "/etc/cron.daily/README" }),
     check({ type: "file_exists", path: "/etc/cron.daily/a", mode: "0644", repair: true }),
   ],
   "a name that sudo ignores": [content("a", { path: "/etc/sudoers.d/a.b" })],
@@ -150,4 +188,30 @@ Deno.test("a role that resembles a known mistake only gets a warning", async () 
       assertEquals(await judge(guess), "warned", `${name}, guess ${at + 1}`);
     }
   }
+});
+
+Deno.test("what a refusal advises is accepted, and so is what only resembles a mistake", async () => {
+  const roles = [
+    template("{{ vars.port }}", { port: 1 }),
+    template('{{"{{"}} secrets.db }}'),
+    content("{{secrets.key}}\n"),
+    source("#!/bin/sh\nprintf 'a\r\n'\n", { mode: "0755" }),
+    { role: { gone: users({}).role.gone } },
+    source("${{ secrets.db }} ${{ vars.port }} {{ item.a }} {{ node.id }} {{ facts.packages }}"),
+    source("#!ipxe\r\n"),
+    source("\ufeffWrite-Host\r\n", { mode: "0755" }),
+    content({ base64: "{{secrets.tool}}" }, { mode: "0755" }),
+    command({ command: "grep -rl 'PuTTY-User-Key-File-3: ssh-rsa' /home" }),
+    {
+      role: {
+        shared: conf({ path: "/etc/cron.daily/common.sh", content: "#!/bin/sh\n" }),
+        job: conf({
+          path: "/etc/cron.daily/a",
+          mode: "0755",
+          content: ". /etc/cron.daily/common.sh",
+        }),
+      },
+    },
+  ];
+  for (const role of roles) assertEquals(await judge(role), "accepted", JSON.stringify(role));
 });

@@ -47,12 +47,13 @@ import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf, listLongIntegers, withVariableIntegers } from "./field_value.ts";
 import { warnOfIgnoredFiles } from "./ignored_files.ts";
 import { subscribeMounted } from "./subscriptions.ts";
-import { listConditions } from "./include_rules.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
 import { type FileAccess, filesAt } from "./paths.ts";
 import { passwordWarnings } from "../../../model/passwords.ts";
 import { hasSource, withoutSource, withSources } from "./sources.ts";
-import { namesTemplate, warnOfUnfilledName, withTemplates } from "./templates.ts";
+import { findBrokenScripts } from "./script_header.ts";
+import { namesTemplate, withTemplates } from "./templates.ts";
+import { findUnrenderedName } from "./unrendered_names.ts";
 import { asWritten, type SourceNode, type Written } from "../../../base/data_formats/source.ts";
 import type { Translator } from "./translator.ts";
 import { writtenCheck } from "./written.ts";
@@ -290,7 +291,8 @@ class Loader {
       });
       place.field = "source";
       const whole = await withSources(templated, path, { ...this.#access, read, inlineBytes });
-      const unfilled = "source" in check.fields && warnOfUnfilledName(whole.fields, scope);
+      const unfilled = "source" in check.fields &&
+        findUnrenderedName(whole.fields, { scope, isOffline: this.#options.isOffline });
       if (unfilled) warn({ ...place, ...unfilled });
       return whole;
     } catch (error) {
@@ -379,7 +381,7 @@ class Loader {
         }
       }
     }
-    if (this.#problems.length === 0) this.#warnOfIgnoredFiles(checks);
+    if (this.#problems.length === 0) this.#reviewContents(checks);
     if (this.#problems.length === 0) {
       checks = await subscribeMounted(await this.#spreadFiles(given, checks), checks);
     }
@@ -393,9 +395,7 @@ class Loader {
     if (this.#problems.length === 0) {
       const { forBatch, warn } = this.#options;
       const sent = forBatch ? checks.map(withoutSource) : [];
-      for (const warning of [...passwordWarnings(sent), ...privateKeyWarnings(sent)]) {
-        warn?.(warning);
-      }
+      for (const warning of passwordWarnings(sent)) warn?.(warning);
       const message = forBatch ? batchProblem(checks) : undefined;
       if (message === undefined) return checks;
       this.refuse({ message });
@@ -445,17 +445,15 @@ class Loader {
     });
   }
 
-  /**
-   * A command that sends the checks knows which members run Debian. Without members, each may, unless the check has
-   * a condition.
-   */
-  #warnOfIgnoredFiles(checks: readonly Check[]): void {
+  /** Reviews the checks with the contents of their files, before large contents become artifacts. */
+  #reviewContents(checks: readonly Check[]): void {
+    // A command that sends the checks knows which members run Debian.
     for (const { isOfDebian, isCertain, ...warning } of warnOfIgnoredFiles(checks)) {
-      const check = checks.find(({ name }) => name === warning.check)!;
-      const applies = !isOfDebian ||
-        (this.#options.isOffline && listConditions(check, checks).length === 0);
-      this.#warn({ ...warning, isCertain: isCertain && applies });
+      this.#warn({ ...warning, isCertain: isCertain && !isOfDebian });
     }
+    for (const mistake of findBrokenScripts(checks)) this.#warn(mistake);
+    const sent = this.#options.forBatch ? checks.map(withoutSource) : [];
+    for (const warning of privateKeyWarnings(sent)) this.#warn({ ...warning, isCertain: true });
   }
 
   #warnOfUnusedNames(): void {

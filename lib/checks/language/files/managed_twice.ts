@@ -82,6 +82,23 @@ export function madeAndRemoved<T extends { readonly check: Check }>(
   });
 }
 
+/** Whether a check manages the SSH keys of a user, which also creates that user. */
+export function managesKeys({ fields }: Check): boolean {
+  return "ssh_keys" in fields;
+}
+
+/**
+ * Whether a check that creates a subject, and one that removes it, undo each other wherever they run. With an order
+ * between them, they may be meant to install the subject anew, unless the first one is only about its keys.
+ */
+export function alwaysUndo(maker: Check, remover: Check): boolean {
+  const describeConditions = ({ onlyIf, dependsOn = [] }: Check, other: Check) =>
+    JSON.stringify([onlyIf, dependsOn.filter((name) => name !== other.name)]);
+  const isOrdered = [maker, remover].some(({ dependsOn, after }) => dependsOn ?? after);
+  return !maker.templates?.includes("absent") && (managesKeys(maker) || !isOrdered) &&
+    describeConditions(maker, remover) === describeConditions(remover, maker);
+}
+
 function listWriters<T extends { readonly check: Check }>(
   checks: readonly T[],
 ): { readonly item: T; readonly managed: ManagedPath }[] {

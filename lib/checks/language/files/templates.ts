@@ -5,16 +5,12 @@
 import { equals } from "@std/bytes";
 import { dirname, isAbsolute, join } from "@std/path";
 import { UnreadableError, UsageError, type Warning } from "../../../base/errors.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../base/utf8.ts";
+import { encodeUtf8 } from "../../../base/utf8.ts";
 import type { Check, Probed } from "../../../model/check.ts";
 import type { ArtifactName } from "../../../model/artifact.ts";
 import { packSpreadTemplate, packTemplate } from "../../templates/packed.ts";
-import { INPUT } from "../../probes/command_input.ts";
 import { checkType } from "../../registry.ts";
-import type { FieldValues } from "../../check_type.ts";
-import { clientNames, type Scope } from "../../variables/names.ts";
-import { isDefined, mayBeTemplate } from "./ansible_habits.ts";
-import { SOURCES } from "../../variables/template.ts";
+import type { Scope } from "../../variables/names.ts";
 
 /** The context in which the template of a check is read. */
 export interface TemplateOrigin {
@@ -31,11 +27,6 @@ export interface TemplateOrigin {
    */
   readonly readArtifact?: ((path: string) => Promise<ArtifactName | undefined>) | undefined;
 }
-
-const KNOWN_NAME = new RegExp(
-  String.raw`\{\{-? *((?:${SOURCES.join("|")})\.[\w.-]{1,100}) *(?:\||-?\}\})`,
-  "g",
-);
 
 /** Whether a check, or its `only_if`, names a local template. */
 export function namesTemplate(check: Check): boolean {
@@ -87,29 +78,4 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
     ...(onlyIf?.type === "check" &&
       { onlyIf: { ...onlyIf, check: await read(onlyIf.check, "only_if.") } }),
   };
-}
-
-/**
- * Warns of a reference, such as `{{node.name}}`, in a content that is sent without rendering. The caller puts the
- * name of the source before the message.
- */
-export function warnOfUnfilledName(
-  { content, path }: FieldValues,
-  scope: Scope,
-): Warning | undefined {
-  const bytes = content === undefined ? undefined : INPUT.read(content);
-  const text = bytes instanceof Uint8Array ? decodeUtf8(bytes) : undefined;
-  const all = [...(text ?? "").matchAll(KNOWN_NAME)];
-  // GitHub Actions writes `${{ secrets.x }}`, and many template languages have an `item` or an `env`.
-  const own = mayBeTemplate(path)
-    ? undefined
-    : all.find(({ 1: name, index }) =>
-      text![index - 1] !== "$" &&
-      (/^(?:secrets|node|tags|facts)\./.test(name!) || isDefined(name!, clientNames(scope)))
-    );
-  const name = (own ?? all[0])?.[0].replace(/ *\|$/, "}}");
-  if (name === undefined) return undefined;
-  const message =
-    `has ${name}, which is copied to the file unchanged; to substitute it, use template`;
-  return { message, isCertain: own !== undefined };
 }

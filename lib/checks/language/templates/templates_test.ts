@@ -96,7 +96,8 @@ Deno.test("a source with a known name in braces gets a warning", async () => {
     await load({ "c.yaml": CHECK.replace("template", "source"), "a.conf": text }, { warn });
   }
   assertEquals(warnings, [
-    "has {{ node.name }}, which is copied to the file unchanged; to substitute it, use template",
+    "has {{ node.name }}, which is copied to the file unchanged; to substitute it, use template; " +
+    'to keep it as text, use template, and write its "{{" as {{"{{"}}',
   ]);
 });
 

@@ -74,7 +74,7 @@ export async function loadVariables(
     );
   }
   for (const [name, value] of Object.entries({ ...variables, ...overrides })) {
-    const found = warnOfNameInValue(String(value)) ??
+    const found = warnOfNameInValue(String(value), new Set(Object.keys(variables))) ??
       (/^\[\s*["'].*,.*\]$/.test(String(value))
         ? { message: 'is a string, not a list; for the items of "for" write a,b, or use -vars' }
         : undefined);
@@ -128,7 +128,7 @@ async function parseVariables(
   const mistakes = [
     ...mistakesIn(root, { isPrivate: true }),
     ...findSectionMistakes(root),
-    ...findNamesInValues(root),
+    ...findNamesInValues(root, names),
   ];
   for (const { offset, message, isWarning, isCertain } of mistakes) {
     if (!isWarning) throw source.refusal(message, offset);

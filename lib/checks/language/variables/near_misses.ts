@@ -11,6 +11,7 @@ import type { Mistake } from "../files/mistakes.ts";
 import { warnOfOperator } from "../files/ansible_habits.ts";
 import type { SourceNode } from "../../../base/data_formats/source.ts";
 import { SECTION_KEY } from "../../variables/sections.ts";
+import { isAlwaysOurs } from "../files/unrendered_names.ts";
 import { SOURCES } from "../../variables/template.ts";
 
 /**
@@ -22,6 +23,7 @@ const SECTION_LIKE =
 const CONDITION = /^[\w.-]+\s*!?[=~]\s*\S/;
 const NAME_IN_BRACES = new RegExp(
   String.raw`(?<!\$)\{\{\s*(${SOURCES.join("|")})\.[\w.-]{1,100}(?=\s*(?:\||\}\}))`,
+  "g",
 );
 
 /**
@@ -177,27 +179,33 @@ function isMisspelling(name: string, meant: string): boolean {
 
 /**
  * Returns a warning if a value contains a reference such as `{{secrets.db}}`, which is never substituted
- * there.
+ * there. It may be meant for another program, unless it names a secret, a fact, or one of the `variables`.
  */
 export function warnOfNameInValue(
   text: string,
+  variables: ReadonlySet<unknown>,
 ): Pick<Mistake, "message" | "isCertain"> | undefined {
-  const [name, source] = NAME_IN_BRACES.exec(text) ?? [];
-  if (name === undefined) return undefined;
-  const whole = name.replace(/\s/g, "");
+  const all = Array.from(text.matchAll(NAME_IN_BRACES), ([name]) => name.replace(/\s/g, ""));
+  const own = all.find((each) =>
+    isAlwaysOurs(each.slice(2)) || (each.startsWith("{{vars.") && variables.has(each.split(".")[1]))
+  );
+  const whole = own ?? all[0];
+  if (whole === undefined) return undefined;
   const [, secret] = /^\{\{secrets\.(.+)/.exec(whole) ?? [];
   const message = `has ${whole}}} in a value, where it stays as written; ` +
     'write it in the check, in the template, or in the "with" of an include' +
     (secret ? `, or as { $secret: ${secret} }` : "");
-  // Many other template languages have these two names.
-  return { message, isCertain: source !== "item" && source !== "env" };
+  return { message, isCertain: own !== undefined };
 }
 
 /** Applies `warnOfNameInValue` to all strings in a value. */
-export function findNamesInValues({ offset, value, children = [] }: SourceNode): Mistake[] {
-  const found = typeof value === "string" ? warnOfNameInValue(value) : undefined;
+export function findNamesInValues(
+  { offset, value, children = [] }: SourceNode,
+  variables: ReadonlySet<unknown>,
+): Mistake[] {
+  const found = typeof value === "string" ? warnOfNameInValue(value, variables) : undefined;
   if (found !== undefined) return [{ offset, ...found, isWarning: true }];
-  return children.flatMap(findNamesInValues);
+  return children.flatMap((child) => findNamesInValues(child, variables));
 }
 
 /**

@@ -16,19 +16,12 @@ import {
 import { passwordWarnings } from "../../../model/passwords.ts";
 import { decodeUtf8 } from "../../../base/utf8.ts";
 import type { SettingsWith } from "../../client_flags.ts";
-import {
-  askOrWarn,
-  makeRefusal,
-  misplacedFlags,
-  selfMatchWarning,
-  shutdownWarning,
-  startsWithShutdown,
-  warn,
-} from "../../safety_checks.ts";
+import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { apiOf } from "../daemon_replies.ts";
-import { isForAll, planChecks } from "./send_batch.ts";
+import { reviewRun } from "./run_mistakes.ts";
+import { planChecks } from "./send_batch.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {
   hasPrivateKey,
@@ -47,8 +40,7 @@ export async function planRun(context: ContextOf<"run">): Promise<PlannedChange>
   if (scriptFile === undefined && words.join("").trim() === "") {
     throw new UsageError("the command of run is blank");
   }
-  refuseUnsentInput(context);
-  await reviewWords(context);
+  await reviewRun(context);
   const program: Probed["fields"] = scriptFile === undefined
     ? { command: words.length === 1 ? words[0]! : words }
     : { command: [nameOf(scriptFile), ...words], script: await readScript(context, scriptFile) };
@@ -72,47 +64,6 @@ export async function planRun(context: ContextOf<"run">): Promise<PlannedChange>
   if (!settings.detaches) return await planCommand(context, check, input);
   const { overRestart } = await import("./reboot.ts");
   return await planCommand(await overRestart(context), { ...check, detach: true }, input);
-}
-
-/** Raises `UsageError` if stdin is a file that nothing has read, and that nothing would send. */
-function refuseUnsentInput({ settings, hasUnreadFile }: ContextOf<"run">): void {
-  const { sendsStdin, scriptFile, signKeyFile, tokenFile } = settings;
-  if (!hasUnreadFile || sendsStdin || [scriptFile, signKeyFile, tokenFile].includes("-")) return;
-  throw makeRefusal(
-    "stdin is a file, but the command would not get it: give -stdin to send it, or </dev/null",
-  );
-}
-
-/** Refuses the known mistakes in the words of the command, and warns of the probable ones. */
-async function reviewWords(context: ContextOf<"run">): Promise<void> {
-  const { words = [], scriptFile, wordsAreVerbatim, rollout, detaches, dryRun } = context.settings;
-  const misplaced = wordsAreVerbatim ? undefined : misplacedFlags(words);
-  if (misplaced?.isKnown) throw makeRefusal(misplaced.message);
-  const line = scriptFile === undefined ? words : [];
-  const shutdown = shutdownWarning(line);
-  if (!wordsAreVerbatim && scriptFile === undefined) {
-    await refuseMemberAsProgram(context);
-    const isUnguarded = rollout === undefined ? isForAll(context.settings) : !detaches;
-    if (startsWithShutdown(line) && isUnguarded && !dryRun) {
-      throw makeRefusal(`${shutdown}; put -- before the command if that is meant`);
-    }
-  }
-  for (const guess of [shutdown, selfMatchWarning(line)]) if (guess) warn(context, guess);
-  if (misplaced) await askOrWarn(context, [misplaced.message]);
-}
-
-/** Raises `UsageError` for `run web-2 uptime` or `run -nodes web-1 web-2 uptime`, which would run `web-2`. */
-async function refuseMemberAsProgram(context: ContextOf<"run">): Promise<void> {
-  const { words: [first = "", second] = [], target } = context.settings;
-  if (second === undefined || target.where !== undefined || target.nodes?.includes(first)) return;
-  // A member may be named after its program, as `mysql` is. Few programs end in a number.
-  if (!/^[^./]*\d(?:\.|$)/.test(first)) return;
-  if (!(await apiOf(context).members()).some(({ name }) => name === first)) return;
-  const nodes = [...target.nodes ?? [], first].join();
-  throw makeRefusal(
-    `${first} is the name of a member: put "-nodes ${nodes}" before the command, or -- if it is ` +
-      "the program",
-  );
 }
 
 async function readScript(context: CommandContext, path: string): Promise<string> {
