@@ -195,6 +195,11 @@ export interface RepairTraits {
     fields: FieldValues,
     read: (path: string) => string,
   ): Promise<readonly string[]>;
+  /** Describes the known mistakes in the files that it reads. `read` is as above. */
+  listFileMistakes?(
+    fields: FieldValues,
+    read: (path: string) => string,
+  ): Promise<readonly string[]>;
   /** The files that its program would read by default, but that `path` omits. */
   listOmittedFiles?(fields: FieldValues): readonly string[];
   /** Repairs with the same queue run one at a time on a node, and each reads the state again first. */

@@ -245,7 +245,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
   async "a change that the daemon's crash has interrupted is rolled back"(project) {
     await project.release(shop("shop:1"));
     const web = await project.starts("web");
-    const sent = project.release(shop("shop:2", { migration: "exec sleep 600", web: {} }));
+    const sent = project.release(shop("shop:2", { migration: "sleep 15; exit 4" }));
     await eventually(async () => assertEquals(await project.countMigrations(), 2), WAIT);
     await project.host.sh("systemctl kill -s KILL member");
     await sent.catch(() => {});

@@ -65,7 +65,7 @@ function installPrograms(): string {
     const { program, args, directory } = commandOf(name, []);
     const words = args.length === 0 ? [program] : [
       ...["env", "DENO_DIR=/var/cache/deno", program, "run", `--config=${directory}deno.json`],
-      ...args.slice(1).map((arg) => /^[^-/].*\.[jt]s$/.test(arg) ? directory + arg : arg),
+      ...args.slice(1).map((arg) => /^[^/-].*\.[jt]s$/.test(arg) ? directory + arg : arg),
     ];
     const path = `/usr/local/bin/${name}`;
     // The executable goes by the name that it is called as.
@@ -164,7 +164,8 @@ export async function startRegistry(host: Container, users?: string): Promise<vo
   const auth = users && { htpasswd: { realm: "test", path: users } };
   const config = JSON.stringify({ version: "0.1", storage, auth, http: { addr: REGISTRY } });
   await host.sh(`${writeFile("/etc/registry.yml", config)}
-    systemd-run --quiet --unit registry docker-registry serve /etc/registry.yml`);
+    systemctl is-active --quiet registry ||
+      systemd-run --quiet --unit registry docker-registry serve /etc/registry.yml`);
   await eventually(() => host.sh(`curl -sS http://${REGISTRY}/v2/`), { timeoutMs: 60_000 });
 }
 

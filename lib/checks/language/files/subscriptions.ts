@@ -17,8 +17,8 @@ import { isPattern } from "../../../model/node_patterns.ts";
 import { canMatch } from "../common.ts";
 import type { FieldProblem } from "../../fields/fields.ts";
 import { findType } from "../../registry.ts";
-import { findManagedPath, findRepair, hasOwnAction, managesPartOf } from "../../repairs/traits.ts";
-import { readText } from "./ignored_files.ts";
+import { findRepair, hasOwnAction, managesPartOf } from "../../repairs/traits.ts";
+import { listWriting, readManaged } from "./service_files.ts";
 
 /** An error in a field of a check. */
 export interface SubscriptionProblem extends FieldProblem {
@@ -63,18 +63,12 @@ export async function subscribeMounted(
   whole: readonly Check[],
 ): Promise<Check[]> {
   let checks = [...given];
-  const listWriting = (path: string) =>
-    whole.filter((check) => {
-      const managed = check.skip ? undefined : findManagedPath(check);
-      return managed?.path === path && ["file", "lines"].includes(managed.extent);
-    });
-  const read = (path: string) =>
-    listWriting(path).map((it) => readText(it.fields.content)).join("\n");
+  const read = (path: string) => readManaged(whole, path);
   const names = new Set(given.map(({ name }) => name));
   for (const [index, service] of given.entries()) {
     if (service.action === undefined) continue;
     const paths = await findRepair(service)?.listMountedFiles?.(service.fields, read) ?? [];
-    for (const file of paths.flatMap(listWriting)) {
+    for (const file of paths.flatMap((path) => listWriting(whole, path))) {
       const named = listPatterns(checks[index]!, "restart");
       if (findObstacle(file) || hasOwnAction(file) || file.serial || file.detach) continue;
       if (named.some((pattern) => namesCheck(pattern, file.name, names))) continue;

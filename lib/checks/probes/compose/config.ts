@@ -17,6 +17,10 @@ type ByName<T> = Readonly<Record<string, T>>;
 export interface ServiceConfig {
   readonly image?: string;
   readonly build?: { readonly context?: string };
+  readonly pull_policy?: string;
+  /** Present if a program, and no container, provides the service. */
+  readonly provider?: unknown;
+  readonly pre_start?: readonly { readonly image?: string }[];
   readonly profiles?: readonly string[];
   readonly scale?: number;
   readonly deploy?: {
@@ -55,8 +59,11 @@ export interface ResourceConfig {
   readonly driver_opts?: ByName<string>;
   readonly internal?: boolean;
   readonly attachable?: boolean;
+  readonly enable_ipv4?: boolean;
   readonly enable_ipv6?: boolean;
+  readonly labels?: ByName<string>;
   readonly ipam?: {
+    readonly driver?: string;
     readonly config?: readonly { subnet?: string; gateway?: string; ip_range?: string }[];
   };
 }
@@ -234,6 +241,16 @@ export function listJoined(service: ServiceConfig, by: "service" | "container"):
   return NAMESPACES.flatMap((field) => findJoined(service[field], by) ?? []);
 }
 
+/** The services whose volumes a service mounts by `volumes_from`. Its hash has the ids of their containers. */
+export function listVolumeOwners({ volumes_from = [] }: ServiceConfig): string[] {
+  return volumes_from.map((it) => it.split(":")[0]!).filter((name) => name !== "container");
+}
+
+/** Whether a service may end by design, although no other one awaits that. */
+export function mayBeSetUp({ restart, ports, healthcheck }: ServiceConfig): boolean {
+  return restart === "no" && !ports && (!healthcheck || !!healthcheck.disable);
+}
+
 /** These services and all that they depend on, each after its dependencies. */
 export function listNeeded({ services }: ProjectConfig, names: readonly string[]): string[] {
   const seen = new Set<string>();
@@ -257,13 +274,24 @@ export function listGranted(
 
 /** The image of a service with its tag, which keeps Docker from taking it for the name of a container. */
 export function nameImage(config: ProjectConfig, service: string): string {
-  const image = config.services[service]!.image ?? `${config.name}-${service}`;
+  return withTag(config.services[service]!.image ?? `${config.name}-${service}`);
+}
+
+/** The images that a service needs for its hooks and its mounts. */
+export function listHelperImages({ pre_start = [], volumes = [] }: ServiceConfig): string[] {
+  const mounted = volumes.map(({ type, source }) => type === "image" ? source : undefined);
+  return [...pre_start.map(({ image }) => image), ...mounted].flatMap((it) =>
+    it ? withTag(it) : []
+  );
+}
+
+function withTag(image: string): string {
   return /:[^/]+$/.test(image) ? image : `${image}:latest`;
 }
 
-/** Docker's names for the named volumes of the services. */
-export function listVolumes({ services, volumes }: ProjectConfig): string[] {
-  return Object.values(services).flatMap((service) => service.volumes ?? [])
+/** Docker's names for the named volumes of a service. */
+export function listVolumes({ volumes }: ProjectConfig, service: ServiceConfig): string[] {
+  return (service.volumes ?? [])
     .flatMap(({ type, source = "" }) => type === "volume" ? volumes?.[source]?.name ?? [] : []);
 }
 

@@ -38,6 +38,8 @@ export interface ComposeContainer extends DockerContainer {
   readonly joins: readonly string[];
   /** The paths of its anonymous volumes, such as those of `VOLUME` in its image. */
   readonly anonymousVolumes: readonly string[];
+  /** The names of its volumes. */
+  readonly volumes: readonly string[];
   /** The Unix time of its last end. */
   readonly endedMs: number;
   /** The manifest of its image, with the containerd store. */
@@ -103,6 +105,7 @@ function toComposeContainer(inspected: InspectedObject): ComposeContainer {
     ),
     anonymousVolumes: (inspected.Mounts ?? [])
       .flatMap(({ Name = "", Destination }) => ANONYMOUS_VOLUME.test(Name) ? Destination : []),
+    volumes: (inspected.Mounts ?? []).flatMap(({ Name }) => Name ?? []),
     endedMs: Date.parse(State.FinishedAt),
     manifest: inspected.ImageManifestDescriptor,
     project: label("project"),

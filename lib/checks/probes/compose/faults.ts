@@ -3,6 +3,7 @@
  * @module
  */
 import { quote } from "../../../base/quote.ts";
+import { describeIgnoredPull } from "./pull_policy.ts";
 import { describeDifference } from "./resources.ts";
 import type { ProjectSpec } from "./spec.ts";
 import { isOutdated, type Project, type ProjectService, type ServiceContainer } from "./project.ts";
@@ -21,6 +22,8 @@ export function listFaults(project: Project): string[] {
 
 function findFault(service: ProjectService, { spec, isApplied }: Project): string | undefined {
   const { containers, replicas, run } = service;
+  const lost = containers.find(({ lostNetwork }) => lostNetwork !== undefined)?.lostNetwork;
+  if (lost !== undefined && !run) return describeLoss(lost);
   if (containers.some(isOutdated) && !(run && isApplied)) return "has an outdated configuration";
   if (run === "pending") return "has not run";
   if (run === "running") return "is still running";
@@ -30,7 +33,11 @@ function findFault(service: ProjectService, { spec, isApplied }: Project): strin
   if (containers.length !== replicas) {
     return `has ${containers.length} containers, expected ${replicas}`;
   }
-  return containers.values().map((each) => describeState(each, spec)).find(Boolean);
+  return containers.values().map((each) => describeState(each, service, spec)).find(Boolean);
+}
+
+function describeLoss(network: string): string {
+  return `is not in the network ${network}`;
 }
 
 function describeEnd({ exitCode }: ServiceContainer): string {
@@ -40,12 +47,16 @@ function describeEnd({ exitCode }: ServiceContainer): string {
 /** Why the container of a lasting service does no work; `undefined` if it does. */
 export function describeState(
   container: ServiceContainer,
+  { hasEndedUnasked }: ProjectService,
   { restarting }: ProjectSpec,
 ): string | undefined {
   const { service, status, health, exitCode, restarts, isLooping, detachedFrom } = container;
+  const { lostNetwork, networks } = container;
   switch (status) {
     case "running":
       if (isLooping) return `is in a crash loop (${restarts} restarts)`;
+      // In another network, such as one whose name has changed, it may still work.
+      if (lostNetwork !== undefined && networks.size === 0) return describeLoss(lostNetwork);
       if (detachedFrom) return `is cut off from ${detachedFrom}, which has restarted`;
       if (health === "starting") return restarting.includes(service) ? undefined : "is starting";
       return health === "unhealthy" ? "is unhealthy" : undefined;
@@ -53,7 +64,10 @@ export function describeState(
       if (restarting.includes(service) && exitCode === 0) return undefined;
       return `${describeEnd(container)}, and is restarting (${restarts} restarts)`;
     case "exited":
-      return `is stopped (exit ${exitCode})`;
+      // It may also be a worker that has only printed its usage.
+      return hasEndedUnasked
+        ? 'has ended with exit 0 (if it is meant to end, give it restart: "no")'
+        : `is stopped (exit ${exitCode})`;
     case "created":
       return "has not started";
     default:
@@ -67,6 +81,9 @@ export function listDoubts({ services, resources }: Project): string[] {
     if (containers.some(({ hasMovedTag }) => hasMovedTag)) {
       return `${name} runs another image than its tag names now`;
     }
+    if (containers.some(({ lacksVolume }) => lacksVolume)) {
+      return `${name} mounts another volume than the file names now`;
+    }
     if (containers.some(({ difference }) => difference === "unknown")) {
       return `Compose cannot say whether ${name} has its present configuration`;
     }
@@ -76,6 +93,11 @@ export function listDoubts({ services, resources }: Project): string[] {
   });
   const differing = resources.filter(({ differing }) => differing.length > 0);
   return [...doubts, ...differing.map(describeDifference)];
+}
+
+/** One clause for each service whose `pull_policy` no repair follows. */
+export function listIgnoredPulls({ services }: Project): string[] {
+  return services.flatMap(({ name, config }) => describeIgnoredPull(name, config) ?? []);
 }
 
 /** One clause for each profile of the check that activates nothing. Compose accepts any name. */

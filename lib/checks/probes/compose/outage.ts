@@ -12,8 +12,9 @@ export function isProjectDown(project: Project | UnreadProject): boolean {
   if (project.config === undefined) {
     return !project.containers.some(({ status }) => status === "running");
   }
-  return project.services.some(({ run, containers, replicas }) =>
-    run === undefined &&
-    (containers.length < replicas || containers.some((it) => describeState(it, spec)))
-  );
+  return project.services.some((service) => {
+    const { run, containers, replicas } = service;
+    return run === undefined &&
+      (containers.length < replicas || containers.some((it) => describeState(it, service, spec)));
+  });
 }

@@ -13,10 +13,12 @@ import {
   hashServices,
   listAllServices,
   listGranted,
+  listHelperImages,
   listJoined,
   listNeeded,
   listOneShots,
   listVolumes,
+  mayBeSetUp,
   nameImage,
   type ProjectConfig,
   readConfig,
@@ -30,9 +32,16 @@ import {
   listContainerEnds,
   toContainer,
 } from "../docker/containers.ts";
+import { findUnknownKey } from "./keys.ts";
 import { refuseOtherOrigin } from "./origin.ts";
-import { listWantedResources, type ProjectResource, readResource } from "./resources.ts";
-import { isOldCompose, requireCompose } from "./version.ts";
+import {
+  type KnownNetworks,
+  listKnownNetworks,
+  listWantedResources,
+  type ProjectResource,
+  readResource,
+} from "./resources.ts";
+import { hashesDependencies, isOldCompose, requireCompose } from "./version.ts";
 import { findFolder, type ProjectSpec } from "./spec.ts";
 
 /** A running one-shot service, or a health check without a result, counts as starting for at most this time. */
@@ -50,6 +59,12 @@ export interface ServiceContainer extends ComposeContainer {
   readonly difference: "outdated" | "unnoticed" | "doubtful" | "unknown" | undefined;
   /** Whether the tag of its image now names another one. */
   readonly hasMovedTag: boolean;
+  /** Whether its Compose would replace it, only because it was created without one of its dependencies. */
+  readonly lacksDependency: boolean;
+  /** Whether the files give one of its volumes another name. */
+  readonly lacksVolume: boolean;
+  /** The key of a network of its service that it is not in. It is then `unnoticed`, unless it is `outdated`. */
+  readonly lostNetwork: string | undefined;
   readonly isLooping: boolean;
   readonly isStarting: boolean;
   /** A service or a container whose namespace it joins, and that has started anew. That leaves it in the old namespace. */
@@ -63,6 +78,10 @@ export interface ProjectService {
   readonly containers: readonly ServiceContainer[];
   readonly replicas: number;
   readonly hasImage: boolean;
+  /** Whether the images of its hooks and its mounts are present. */
+  readonly hasHelperImages: boolean;
+  /** Whether it has ended as a set-up service does, but lacks `restart: "no"`. */
+  readonly hasEndedUnasked: boolean;
   /** The services whose namespaces it joins, also by the name of a container. */
   readonly joined: readonly string[];
   /** Present for a one-shot service, and for a set-up service that has ended: how its run with these files has gone. */
@@ -81,8 +100,10 @@ export interface Project {
   /** The containers of the services whose profiles are not active. */
   readonly inactive: readonly ComposeContainer[];
   readonly resources: readonly ProjectResource[];
-  /** Those of them that have come to differ from the files since the project was last up. */
+  /** Those of them that have come to differ from the files since the project was last up, or that `up` would replace. */
   readonly changedResources: readonly ProjectResource[];
+  /** Set if it must not be brought up in phases: the reason, such as `web has pre_start`. */
+  readonly unknownKey: string | undefined;
   /** Whether the project has been up with these files; `undefined` if the member remembers nothing. */
   readonly isApplied: boolean | undefined;
 }
@@ -108,6 +129,8 @@ interface AppliedProject {
   readonly differences?: readonly string[];
   /** The services that had ended by design. Absent in older records. */
   readonly ended?: readonly string[];
+  /** Absent in older records. */
+  readonly networks?: KnownNetworks;
 }
 
 /** Reads a project. If nothing is amiss, that takes four calls of `docker`, and then three. Rejects with `HostError`. */
@@ -119,16 +142,19 @@ export async function readProject(
   const config = await readConfig(spec, context, { draft });
   if (config === undefined) return await readWithoutFiles(spec, context);
   const names = Object.keys(config.services);
-  const volumes = listVolumes(config);
+  const volumes = Object.values(config.services).flatMap((service) => listVolumes(config, service));
   const wanted = listWantedResources(config);
   const { containers, objects } = await readContainers(`project=${config.name}`, [
     ...names.map((name) => nameImage(config, name)),
+    ...Object.values(config.services).flatMap(listHelperImages),
     ...volumes,
     ...wanted.map(({ name }) => name),
     ...Object.values(config.services).flatMap((service) => listJoined(service, "container")),
   ], context);
+  const applied = findMemory(config, context)?.read();
+  const known = applied?.networks;
   const resources = await Promise.all(
-    wanted.map((each) => readResource(each, objects.get(each.name), context)),
+    wanted.map((each) => readResource(each, { found: objects.get(each.name), known }, context)),
   );
   if (containers.some(({ version }) => isOldCompose(version))) await requireCompose(context);
   const others = containers.filter(({ service }) => !names.includes(service));
@@ -136,7 +162,6 @@ export async function readProject(
   const hashes = containers.length > others.length
     ? await hashServices({ spec, config, draft }, containers, context)
     : new Map<string, ServiceHash>();
-  const applied = findMemory(config, context)?.read();
   // Without its volumes, as after `down --volumes`, a project starts from the beginning.
   const isApplied = applied &&
     applied.digest === digestConfig(config) && volumes.every((name) => objects.has(name));
@@ -151,18 +176,24 @@ export async function readProject(
       .filter(({ State }) => State).map(toContainer);
     const extras = digestConfig([listGranted(config, service), joined.map(({ id }) => id)]);
     const isOneShot = oneShots.includes(name);
+    const needs = Object.keys(service.depends_on ?? {}).filter((on) => names.includes(on));
     const own = containers.filter((each) => each.service === name).map(async (each) => ({
       ...each,
-      difference: hasLostPeer(each, named, resources)
-        ? "unnoticed" as const
-        : compare(each, { expected: hashes.get(name), extras, applied, isApplied }),
+      ...withLosses(compare(each, { expected: hashes.get(name), extras, applied, isApplied }), {
+        lostNetwork: findLostNetwork(each, config),
+        hasLostPeer: hasLostPeer(each, named, resources),
+      }),
+      lacksDependency: hashesDependencies(each.version) &&
+        needs.some((on) => !each.dependencies.includes(on)),
+      lacksVolume: listVolumes(config, service).some((it) => !each.volumes.includes(it)),
       hasMovedTag: image !== undefined && !await runsImage(each, image, context),
       detachedFrom: findDetachment(each, [
         ...joined,
         ...named.map((it) => ({ ...it, service: it.name })),
       ]),
       isLooping: !spec.restarting.includes(name) && await isInCrashLoop(each, context),
-      isStarting: each.status === "running" && (isOneShot || each.health === "starting") &&
+      isStarting:
+        (isOneShot ? isAtWork(each) : each.status === "running" && each.health === "starting") &&
         each.restarts < 2 && nowMs - each.startedMs < START_MAX_MS,
     }));
     // The container of a one-shot service may have been pruned. Its dependents have started only after it.
@@ -175,14 +206,18 @@ export async function readProject(
       (found.length > 0
         ? await haveEnded(found, context)
         : hasRun && applied?.ended?.includes(name));
+    const hasEndedUnasked = !isOneShot && found.length > 0 && service.restart === undefined &&
+      mayBeSetUp({ ...service, restart: "no" }) && await haveEnded(found, context);
     // A container of other files says nothing about a run with these.
     const runs = isApplied ? found.filter((each) => !isOutdated(each)) : found;
     const owners = containers.filter(({ id }) => named.some((it) => it.id === id));
     return {
       joined: [...listJoined(service, "service"), ...owners.map((it) => it.service)],
       ...isSetUp && { run: "done" },
-      ...{ name, config: service, containers: found, extras, hasImage: image !== undefined },
-      replicas: service.scale ?? service.deploy?.replicas ?? 1,
+      ...{ name, config: service, containers: found, extras, hasEndedUnasked },
+      hasImage: image !== undefined || !!service.provider,
+      hasHelperImages: listHelperImages(service).every((it) => objects.has(it)),
+      replicas: service.provider ? 0 : service.scale ?? service.deploy?.replicas ?? 1,
       ...isOneShot && { run: judgeRun(runs, hasRun) },
     };
   };
@@ -191,11 +226,14 @@ export async function readProject(
   const unexplained = services.flatMap((service) => service.containers)
     .filter(({ id, difference }) => difference !== undefined && !applied?.containers[id]);
   await refuseOtherOrigin(spec, { containers, unexplained }, context);
-  const changedResources = resources.filter(({ differing, digest }) =>
-    differing.length > 0 && applied?.differences?.includes(digest) === false
+  const changedResources = resources.filter(({ differing, digest, isReplacedByUp }) =>
+    isReplacedByUp || (differing.length > 0 && applied?.differences?.includes(digest) === false)
   );
   const inactive = others.filter((each) => !orphans.includes(each));
-  return { spec, config, services, orphans, inactive, resources, changedResources, isApplied };
+  return {
+    ...{ spec, config, services, orphans, inactive, resources, changedResources, isApplied },
+    unknownKey: findUnknownKey(config),
+  };
 }
 
 function compare(
@@ -215,6 +253,27 @@ function compare(
   return matches || isKnown ? undefined : "unknown";
 }
 
+/** An outdated container lacks a network only because the files have just added that. */
+function withLosses(
+  difference: ServiceContainer["difference"],
+  { lostNetwork, hasLostPeer }: { lostNetwork: string | undefined; hasLostPeer: boolean },
+): Pick<ServiceContainer, "difference" | "lostNetwork"> {
+  const lost = difference === "outdated" ? undefined : lostNetwork;
+  const isUnnoticed = hasLostPeer || lost !== undefined;
+  return { difference: isUnnoticed ? "unnoticed" : difference, lostNetwork: lost };
+}
+
+/** The name of an external network may also be its id. */
+function findLostNetwork(
+  { service, networks }: ComposeContainer,
+  config: ProjectConfig,
+): string | undefined {
+  return Object.keys(config.services[service]!.networks ?? {}).find((key) => {
+    const name = config.networks?.[key]?.name ?? key;
+    return !networks.has(name) && !networks.values().some((id) => id.startsWith(name));
+  });
+}
+
 /** Whether a container refers to a network, or to one of the `named` containers, that has since been replaced. */
 function hasLostPeer(
   { networks, joins }: ComposeContainer,
@@ -228,9 +287,9 @@ function hasLostPeer(
     named.some(({ id, name }) => !joins.some((it) => it === name || id.startsWith(it)));
 }
 
-/** Whether a service may end by design, although no other one awaits that. */
-function mayBeSetUp({ restart, ports, healthcheck }: ServiceConfig): boolean {
-  return restart === "no" && !ports && (!healthcheck || !!healthcheck.disable);
+/** Whether a container runs, or will run again by its restart policy. */
+export function isAtWork({ status }: DockerContainer): boolean {
+  return status === "running" || status === "restarting";
 }
 
 /** Whether all containers have ended well, soon after their start, and without being stopped. */
@@ -263,7 +322,7 @@ function judgeRun(
 ): NonNullable<ProjectService["run"]> {
   const started = containers.filter(({ status }) => status !== "created");
   if (started.length === 0) return hasRun ? "done" : "pending";
-  if (started.some(({ exitCode }) => exitCode !== 0)) return "failed";
+  if (started.some((it) => it.exitCode !== 0 && !isAtWork(it))) return "failed";
   return started.every(({ status }) => status === "exited") ? "done" : "running";
 }
 
@@ -306,12 +365,25 @@ export async function rememberProject(
   const ids = services.flatMap(({ containers, extras }) =>
     containers.map(({ id }) => [id, extras])
   );
-  await findMemory(config, context)?.write({
+  const memory = findMemory(config, context);
+  await memory?.write({
     digest: digestConfig(config),
     containers: Object.fromEntries(ids.sort()),
     differences: resources.flatMap(({ differing, digest }) => differing.length > 0 ? digest : []),
     ended: services.flatMap(({ name, run }) => run === "done" ? name : []),
+    networks: listKnownNetworks(resources, memory.read()?.networks),
   });
+}
+
+/** Remembers the networks that a failed change has created, so that its rollback sees their difference. Never rejects. */
+export async function rememberNetworks(
+  { config, resources }: Project,
+  context: ProbeContext,
+): Promise<void> {
+  const memory = findMemory(config, context);
+  const applied = memory?.read();
+  if (applied === undefined) return;
+  await memory!.write({ ...applied, networks: listKnownNetworks(resources, applied.networks) });
 }
 
 /**

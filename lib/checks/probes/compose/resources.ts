@@ -1,10 +1,10 @@
 /**
- * Compares the networks and volumes of a Compose project with its files. `up` keeps one that exists, whatever the
- * files say.
+ * Compares the networks and volumes of a Compose project with its files. `up` keeps a volume that exists, whatever the
+ * files say. Before Compose 2.31, it also keeps a network; later releases replace that for any change of its definition.
  * @module
  */
 import type { ProbeContext } from "../../probe_context.ts";
-import { inspectObjects } from "../docker/containers.ts";
+import { inspectObjects, LABEL } from "../docker/containers.ts";
 import { digestConfig, type ProjectConfig, type ResourceConfig } from "./config.ts";
 
 /** The parts of a network or a volume in the output of `docker inspect` that are read here. */
@@ -14,8 +14,11 @@ interface InspectedResource {
   readonly Options?: Readonly<Record<string, string>> | null;
   readonly Internal?: boolean;
   readonly Attachable?: boolean;
+  readonly EnableIPv4?: boolean;
   readonly EnableIPv6?: boolean;
+  readonly Labels?: Readonly<Record<string, string>> | null;
   readonly IPAM?: {
+    readonly Driver?: string;
     readonly Config: readonly { Subnet?: string; Gateway?: string; IPRange?: string }[] | null;
   };
   readonly Containers?: Readonly<Record<string, { readonly Name: string }>> | null;
@@ -44,6 +47,11 @@ export interface ProjectResource extends WantedResource {
   readonly differing: readonly string[];
   /** Identifies the definition and its difference from Docker. */
   readonly digest: string;
+  /**
+   * Whether it is a network that any `up` of one of its services would replace. That fails, and leaves the service
+   * disconnected, while another one uses the network.
+   */
+  readonly isReplacedByUp: boolean;
 }
 
 /** The networks and volumes of the active services, apart from the external ones. */
@@ -62,10 +70,27 @@ export function listWantedResources(project: ProjectConfig): WantedResource[] {
   );
 }
 
+/** By the id of a network: the digest of the definition that it was first seen to match. */
+export type KnownNetworks = Readonly<Record<string, string>>;
+
+/** What to remember of the present networks. */
+export function listKnownNetworks(
+  resources: readonly ProjectResource[],
+  known: KnownNetworks = {},
+): KnownNetworks {
+  return Object.fromEntries(resources.flatMap(({ id, config, differing }) => {
+    const digest = id && (known[id] ?? (differing.length === 0 && digestConfig(config)));
+    return digest ? [[id, digest]] : [];
+  }));
+}
+
 /** Compares a resource with what an inspection without a type has `found` by its name. Rejects with `HostError`. */
 export async function readResource(
   wanted: WantedResource,
-  found: InspectedResource | undefined,
+  { found, known }: {
+    readonly found: InspectedResource | undefined;
+    readonly known: KnownNetworks | undefined;
+  },
   context: ProbeContext,
 ): Promise<ProjectResource> {
   const { kind, name, config } = wanted;
@@ -75,6 +100,9 @@ export async function readResource(
     ? (await inspectObjects([name], context, kind)).get(name)
     : found;
   const differing = actual ? listDiffering(wanted, actual) : [];
+  // Docker does not show which options come from the files, so only the memory tells that one has left them.
+  const before = known?.[actual?.Id ?? ""] ?? digestConfig(config);
+  if (differing.length === 0 && before !== digestConfig(config)) differing.push("its definition");
   // An overlay network also lists its load balancer.
   const attached = Object.entries(actual?.Containers ?? {}).filter(([id]) => !id.startsWith("lb-"));
   return {
@@ -84,6 +112,8 @@ export async function readResource(
     attached: new Map(attached.map(([id, { Name }]) => [id, Name])),
     differing,
     digest: digestConfig([kind, config, differing]),
+    isReplacedByUp: kind === "network" && differing.length > 0 &&
+      !!actual?.Labels?.[`${LABEL}.config-hash`],
   };
 }
 
@@ -91,6 +121,8 @@ export async function readResource(
 function listDiffering({ kind, config }: WantedResource, actual: InspectedResource): string[] {
   const { driver, driver_opts: options = {}, ipam } = config;
   const keys = Object.keys({ ...options, ...kind === "volume" && actual.Options });
+  const labels = Object.keys({ ...config.labels, ...actual.Labels })
+    .filter((key) => kind === "network" && !key.startsWith(`${LABEL}.`));
   const isSame = (wanted: string | undefined, found: string | undefined) =>
     wanted === undefined || normalizeAddress(wanted) === normalizeAddress(found ?? "");
   const matches = {
@@ -99,12 +131,15 @@ function listDiffering({ kind, config }: WantedResource, actual: InspectedResour
     driver_opts: keys.every((key) => options[key] === actual.Options?.[key]),
     internal: !!config.internal === !!actual.Internal,
     attachable: !config.attachable || actual.Attachable,
+    enable_ipv4: config.enable_ipv4 !== false || !actual.EnableIPv4,
     enable_ipv6: !config.enable_ipv6 || actual.EnableIPv6,
-    ipam: (ipam?.config ?? []).every(({ subnet, gateway, ip_range }) =>
-      actual.IPAM?.Config?.some(({ Subnet, Gateway, IPRange }) =>
-        isSame(subnet, Subnet) && isSame(gateway, Gateway) && isSame(ip_range, IPRange)
-      )
-    ),
+    labels: labels.every((key) => config.labels?.[key] === actual.Labels?.[key]),
+    ipam: [undefined, actual.IPAM?.Driver].includes(ipam?.driver) &&
+      (ipam?.config ?? []).every(({ subnet, gateway, ip_range }) =>
+        actual.IPAM?.Config?.some(({ Subnet, Gateway, IPRange }) =>
+          isSame(subnet, Subnet) && isSame(gateway, Gateway) && isSame(ip_range, IPRange)
+        )
+      ),
   };
   return Object.entries(matches).flatMap(([field, isMet]) => isMet ? [] : field);
 }

@@ -9,10 +9,25 @@ import { runDocker } from "../docker/client.ts";
 /** The oldest supported release of Compose: its major and its minor version. */
 const OLDEST_COMPOSE = [2, 24] as const;
 
-/** Whether a version of Compose is not supported. A build without a number, such as `dev`, is taken as new. */
+/** A build without a number, such as `dev`, is taken as new. */
+function isBefore(version: string, release: readonly number[]): boolean {
+  const numbers = /^v?(\d+)\.(\d+)\.?(\d*)/.exec(version)?.slice(1).map(Number);
+  return !!numbers && (release.map((it, at) => numbers[at]! - it).find(Boolean) ?? 0) < 0;
+}
+
+/** Whether a version of Compose is not supported. */
 export function isOldCompose(version: string): boolean {
-  const [, major, minor] = /^v?(\d+)\.(\d+)/.exec(version) ?? [];
-  return (Number(major) - OLDEST_COMPOSE[0] || Number(minor) - OLDEST_COMPOSE[1]) < 0;
+  return isBefore(version, OLDEST_COMPOSE);
+}
+
+/** Whether a version of Compose replaces a container for a new entry of `depends_on`. */
+export function hashesDependencies(version: string): boolean {
+  return isBefore(version, [2, 29, 3]);
+}
+
+/** Whether a version of Compose replaces each container whose dependency it replaces in the same call. */
+export function replacesDependents(version: string): boolean {
+  return isBefore(version, [2, 29, 4]);
 }
 
 /** Rejects with `HostError` if Compose is missing or too old. */

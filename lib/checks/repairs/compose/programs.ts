@@ -11,7 +11,13 @@ import { programShell } from "../plan_text.ts";
 import type { Operation, ProgramOperation } from "../repair.ts";
 
 /** A program of a plan. */
-export type ProjectStep = Operation & ProgramOperation;
+export type ProjectStep = Operation & ProgramOperation & {
+  /** The words for the one-shot services or the hooks that can make it fail. A rollback then goes on without those. */
+  readonly runsOneShots?: string;
+};
+
+/** Starts containers, and creates the missing ones. It awaits the health of those dependencies that the call names. */
+export const START = "--detach --no-deps --no-recreate";
 
 /** The end of the name of a container that is being stopped for its successors. */
 export const RETIRING = "-retiring";
@@ -38,9 +44,18 @@ const PULL_REASONS = [
 ].join("|");
 
 /**
- * Runs `docker`. On failure it prints what the failed containers have written since, and the error. Both may quote
- * secrets, so they are marked as a service's log. What a script prints before that mark is public.
+ * Prints the error `$said`, and what the failed containers have written `$since`. Both may quote secrets, so they are
+ * marked as a service's log. What a script prints before that mark is public.
  */
+const EXPLAIN = `echo '${SERVICE_LOG_HEAD.trim()}'
+printf '%s\\n' "$said" | tail -n 5
+for id in $(list -a); do
+  case $(docker inspect -f '{{.State.ExitCode}} {{with .State.Health}}{{.Status}}{{end}}' "$id") in
+  [1-9]* | *unhealthy) docker logs --since "$since" --tail 15 "$id" 2>&1 ;;
+  esac
+done`;
+
+/** Runs `docker`, and explains its failure. */
 const CHANGE = {
   name: "change-project",
   text: `${ENTER_PROJECT}
@@ -49,13 +64,62 @@ since=$(date +%s)
 said=$(docker "$@" 2>&1 </dev/null) && exit
 status=$?
 case " $* " in *" pull -- "*) printf '%s\\n' "$said" | grep -oiE '${PULL_REASONS}' | tail -n 1 ;; esac
-echo '${SERVICE_LOG_HEAD.trim()}'
-printf '%s\\n' "$said" | tail -n 5
-for id in $(list -a); do
-  case $(docker inspect -f '{{.State.ExitCode}} {{with .State.Health}}{{.Status}}{{end}}' "$id") in
-  [1-9]* | *unhealthy) docker logs --since "$since" --tail 15 "$id" 2>&1 ;;
-  esac
-done
+${EXPLAIN}
+exit $status`,
+};
+
+/**
+ * Replaces containers with the arguments `$3`, and starts the new ones. The arguments from `$6` on are those of `up`.
+ * Compose would start none before all old ones have stopped. So if that takes more than a second, each group in `$4`
+ * starts as soon as its own old containers are gone. The group `$5` starts at the end.
+ *
+ * A group is `IDS:SERVICES:AWAITED`, with commas in the lists. Until Compose has renamed a new container, its name has
+ * the short id of the old one. No service is started twice, since it may be one that ends.
+ */
+const REPLACE = {
+  name: "replace-containers",
+  text: `${ENTER_PROJECT}
+${LIST}
+create=$1 waiting=$2 last=$3 begun=
+shift 3
+start() {
+  names= awaited=
+  for group in $ready; do
+    group=\${group#*:}
+    for name in $(echo "\${group%:*}" | tr , ' '); do
+      case "$begun " in *" $name "*) ;; *) names="$names $name" begun="$begun $name" ;; esac
+    done
+    awaited="$awaited,\${group#*:}"
+  done
+  [ -z "$names" ] || docker "$@" ${START} -- $names $(echo "$awaited" | tr , ' ')
+}
+replace() {
+  docker "$@" $create &
+  creating=$! ticks=0 early=0
+  while [ -n "$waiting" ] && [ $early = 0 ] && sleep 0.1 && kill -0 $creating 2>/dev/null; do
+    ticks=$((ticks + 1))
+    [ $((ticks % 10)) = 0 ] || continue
+    present=$(docker ps -a --format '{{.ID}} {{.Names}}') || continue
+    ready= rest=
+    for group in $waiting; do
+      if echo "$present" | grep -qE "$(echo "\${group%%:*}" | tr , '|')"; then
+        rest="$rest $group"
+      else
+        ready="$ready $group"
+      fi
+    done
+    waiting=$rest
+    start "$@" || early=$?
+  done
+  wait $creating || return
+  [ $early = 0 ] || return $early
+  ready=$last
+  start "$@"
+}
+since=$(date +%s)
+said=$(replace "$@" 2>&1 </dev/null) && exit
+status=$?
+${EXPLAIN}
 exit $status`,
 };
 
@@ -72,7 +136,10 @@ while list --filter health=starting --filter status=running |
   xargs -r docker inspect -f '{{.RestartCount}}' 2>/dev/null | grep -qx 0; do sleep 1; done`,
 };
 
-/** Waits for the end of the one-shot services `$3` and following. If one fails, prints its log. */
+/**
+ * Waits for the end of the one-shot services `$3` and following. If one fails, prints its log. `docker wait` also
+ * returns at an end after which Docker restarts the container.
+ */
 const FINISH = {
   name: "await-one-shots",
   text: `${ENTER_PROJECT}
@@ -80,12 +147,27 @@ ${LIST}
 for service; do
   ids=$(list -a --filter "label=${LABEL}.service=$service") || exit
   for id in $ids; do
-    status=$(docker wait "$id") || exit
+    while status=$(docker wait "$id") || exit; [ "$status" != 0 ]; do
+      status=$(docker inspect -f '{{if .State.Running}}again{{else}}{{.State.ExitCode}}{{end}}' "$id") || exit
+      [ "$status" = again ] || break
+    done
     [ "$status" != 0 ] || continue
     echo '${SERVICE_LOG_HEAD.trim()}'
     docker logs --tail 15 "$id" 2>&1
     exit 1
   done
+done`,
+};
+
+/** Waits until the containers `$4` and following have ended for good, or until the Unix time `$3`, if that is set. */
+const OUTLAST = {
+  name: "await-running-one-shots",
+  text: `${ENTER_PROJECT}
+deadline=$2
+shift 2
+while docker inspect -f '{{.State.Running}}' "$@" 2>/dev/null | grep -qx true; do
+  [ -z "$deadline" ] || [ "$(date +%s)" -lt "$deadline" ] || exit 0
+  sleep 1
 done`,
 };
 
@@ -145,8 +227,66 @@ export function composeProgram(
   command: string,
   services: readonly string[] = [],
 ): ProgramOperation {
-  const words = [...selectProject(project.spec), "--progress=quiet", ...command.split(" ")];
-  return dockerProgram(project, [...words, "--", ...services]);
+  return dockerProgram(project, [...listComposeWords(project, command), "--", ...services]);
+}
+
+function listComposeWords({ spec }: Project, command: string): string[] {
+  return [...selectProject(spec), "--progress=quiet", ...command.split(" ")];
+}
+
+/**
+ * The command `up`, without the pulls and the builds that a `pull_policy` asks for. Those are steps of their own.
+ * Only `up` itself can pull the missing image of a hook or of a mount.
+ */
+function formatUp({ services }: Project): string {
+  return `up --no-build --pull=${services.every((it) => it.hasHelperImages) ? "never" : "missing"}`;
+}
+
+/** The program that runs `up` with some flags. */
+export function upProgram(
+  project: Project,
+  flags: string,
+  services: readonly string[] = [],
+): ProgramOperation {
+  return composeProgram(project, `${formatUp(project)} ${flags}`, services);
+}
+
+/** Services that start together. */
+export interface StartGroup {
+  /** The containers that must have been replaced first. */
+  readonly old: readonly string[];
+  readonly services: readonly string[];
+  /** The services whose health they await. */
+  readonly awaited: readonly string[];
+}
+
+/** The program that replaces `services` by `up` with some flags, and starts each group as `early` as it can. */
+export function replaceProgram(
+  project: Project,
+  { flags, services }: { readonly flags: string; readonly services: readonly string[] },
+  { early, last }: { readonly early: readonly StartGroup[]; readonly last: StartGroup },
+): ProgramOperation {
+  const format = ({ old, services, awaited }: StartGroup) =>
+    [old.map((id) => id.slice(0, 12)), services, awaited].join(":");
+  const command = [
+    ...[findFolder(project.spec), project.config.name, [flags, "--", ...services].join(" ")],
+    ...[early.map(format).join(" "), format(last), ...listComposeWords(project, formatUp(project))],
+  ];
+  return { kind: "run", script: REPLACE, command };
+}
+
+/** The program that waits for the end of containers, at most until a Unix time. It stops none. */
+export function outlastProgram(
+  { spec, config }: Project,
+  ids: readonly string[],
+  untilMs: number | undefined,
+): ProgramOperation {
+  const deadline = untilMs === undefined ? "" : String(Math.floor(untilMs / 1_000));
+  return {
+    kind: "run",
+    script: OUTLAST,
+    command: [findFolder(spec), config.name, deadline, ...ids],
+  };
 }
 
 /** The program that waits until the containers have started, and at least `seconds`. */

@@ -4,8 +4,9 @@
  */
 import { listOneShots, nameImage, type ProjectConfig } from "../../probes/compose/config.ts";
 import type { ComposeContainer } from "../../probes/compose/containers.ts";
-import type { Project } from "../../probes/compose/project.ts";
-import { describeDifference } from "../../probes/compose/resources.ts";
+import { findUnknownKey } from "../../probes/compose/keys.ts";
+import type { Project, ProjectService } from "../../probes/compose/project.ts";
+import { describeDifference, type ProjectResource } from "../../probes/compose/resources.ts";
 import { findStartFirstObstacle, wantsStartFirst } from "./start_first.ts";
 
 /** A tag without a digit, such as `latest` or `stable`, is meant to move. */
@@ -32,6 +33,7 @@ export function describeRisks(
     ];
   });
   const oneShots = containers.length > 0 ? listOneShots(config) : [];
+  const unknownKey = findUnknownKey(config);
   const risks = [
     ...lost.length > 0 ? [`a rollback cannot restore ${lost.join(", or ")}`] : [],
     ...oneShots.length > 0
@@ -39,6 +41,9 @@ export function describeRisks(
       : [],
     ...Object.entries(config.services).filter(([, service]) => wantsStartFirst(service))
       .flatMap(([name, { volumes = [], healthcheck }]) => [
+        ...unknownKey
+          ? [`a later replacement of ${name} is refused: ${describeGap(unknownKey)}`]
+          : [],
         ...containers.filter(({ service }) => service === name)
           .flatMap(({ anonymousVolumes }) => anonymousVolumes).slice(0, 1).map((path) =>
             `${name} stops first, to keep its anonymous volume ${path}; for start-first, mount a named volume or a tmpfs there`
@@ -64,22 +69,42 @@ export function findStartFirstRefusal({ services }: ProjectConfig): string | und
   }).find(Boolean);
 }
 
+function describeGap(unknownKey: string): string {
+  return `start-first is not possible while ${unknownKey}`;
+}
+
+/** Why a change is refused whose whole `up` would stop one of the `renewed` services first; `undefined` if it is not. */
+export function findGapRefusal(
+  { unknownKey }: Project,
+  renewed: readonly ProjectService[],
+): string | undefined {
+  const service = renewed.find(({ config }) => wantsStartFirst(config));
+  if (unknownKey === undefined || service === undefined) return undefined;
+  return `${service.name} would stop, because ${describeGap(unknownKey)}; ` +
+    "remove that key, or remove start-first to accept the gap";
+}
+
+/** The name of a container in a network that is not one of the project's services. */
+export function findForeignContainer(
+  { services, orphans }: Project,
+  { attached }: ProjectResource,
+): string | undefined {
+  const own = [...services.flatMap(({ containers }) => containers), ...orphans].map(({ id }) => id);
+  return attached.entries().find(([id]) => !own.includes(id))?.[1];
+}
+
 /**
  * Why the changed networks and volumes of a project cannot be replaced; `undefined` if they can. `raw` is the
  * configuration with its variables, if the plan may not have known their new values.
  */
-export function findResourceRefusal(
-  { changedResources, services, orphans }: Project,
-  raw?: ProjectConfig,
-): string | undefined {
-  const own = [...services.flatMap(({ containers }) => containers), ...orphans].map(({ id }) => id);
-  return changedResources.values().map((resource) => {
-    const { kind, key, attached } = resource;
+export function findResourceRefusal(project: Project, raw?: ProjectConfig): string | undefined {
+  return project.changedResources.values().map((resource) => {
+    const { kind, key } = resource;
     const difference = describeDifference(resource);
     if (kind === "volume") {
       return `${difference}, and is never removed; give the new one another name, and copy the data`;
     }
-    const foreign = attached.entries().find(([id]) => !own.includes(id))?.[1];
+    const foreign = findForeignContainer(project, resource);
     if (foreign !== undefined) {
       return `${difference}, but the container ${foreign} uses it; ` +
         "disconnect that, or give the network another name";

@@ -5,16 +5,11 @@
  * The steps follow from the containers alone, so the next plan completes or reverts an interrupted replacement.
  * @module
  */
-import { listNeeded, type ServiceConfig } from "../../probes/compose/config.ts";
+import type { ServiceConfig } from "../../probes/compose/config.ts";
 import type { Project, ProjectService, ServiceContainer } from "../../probes/compose/project.ts";
 import { wording } from "../steps.ts";
-import {
-  composeProgram,
-  dockerProgram,
-  type ProjectStep,
-  RETIRING,
-  switchProgram,
-} from "./programs.ts";
+import { dockerProgram, type ProjectStep, RETIRING, switchProgram, upProgram } from "./programs.ts";
+import { listAwaited } from "./services.ts";
 
 /** Whether the files ask for `start-first`. */
 export function wantsStartFirst({ deploy }: ServiceConfig): boolean {
@@ -40,8 +35,12 @@ export function findStartFirstObstacle(service: ServiceConfig): string | undefin
  * Whether new containers of a service can start beside some that run. Compose passes an anonymous volume on only to a
  * container that replaces its owner.
  */
-export function startsFirst({ config, containers, replicas, run }: ProjectService): boolean {
+export function startsFirst(
+  { unknownKey }: Project,
+  { config, containers, replicas, run }: ProjectService,
+): boolean {
   return wantsStartFirst(config) && !findStartFirstObstacle(config) && !run && replicas > 0 &&
+    unknownKey === undefined &&
     containers.some((each) => each.status === "running" && each.anonymousVolumes.length === 0);
 }
 
@@ -50,15 +49,33 @@ export function isRetiring({ name }: ServiceContainer): boolean {
   return name.endsWith(RETIRING);
 }
 
+/** Whether an interrupted `start-first` has left a service with old and new containers. */
+export function hasTwoGenerations(
+  project: Project,
+  service: ProjectService,
+  isOld: (container: ServiceContainer) => boolean,
+): boolean {
+  const { containers, replicas } = service;
+  if (startsFirst(project, service)) {
+    return containers.length > replicas || containers.some(isRetiring);
+  }
+  // The restored files may lack the field.
+  const current = containers.filter((it) =>
+    it.status === "running" && !isOld(it) && !isRetiring(it)
+  );
+  return replicas > 0 && current.length >= replicas && containers.some(isOld);
+}
+
 /** Plans the steps that leave a service with as many containers as it asks for, none of which `isStale`. */
 export function planSwitch(
   project: Project,
-  { name, containers, replicas }: ProjectService,
+  service: ProjectService,
   { isStale, verb }: {
     readonly isStale: (container: ServiceContainer) => boolean;
     readonly verb: "replace" | "restart";
   },
 ): ProjectStep[] {
+  const { name, containers, replicas } = service;
   const running = containers.filter(({ status }) => status === "running");
   const working = running.filter(({ health }) => health !== "unhealthy");
   const serving = working.length > 0 ? working : running;
@@ -68,8 +85,6 @@ export function planSwitch(
     all.filter((each) => !but.includes(each)).map(({ id }) => id);
   const idle = listIds(containers, serving);
   const scale = `--no-recreate --scale=${name}=${serving.length + replicas - kept.length}`;
-  const needed = listNeeded(project.config, [name]);
-  const lasting = project.services.filter((it) => !it.run && needed.includes(it.name));
   return [
     ...idle.length === 0 ? [] : [
       dockerProgram(project, ["stop", ...idle]),
@@ -77,8 +92,8 @@ export function planSwitch(
     ],
     ...kept.length === replicas ? [] : [
       // With `--no-deps`, some releases of Compose would give the containers another hash.
-      composeProgram(project, `up --no-start ${scale}`, [name]),
-      composeProgram(project, `up --detach --no-deps ${scale}`, lasting.map((it) => it.name)),
+      upProgram(project, `--no-start ${scale}`, [name]),
+      upProgram(project, `--detach --no-deps ${scale}`, [name, ...listAwaited(project, [service])]),
     ],
     {
       ...switchProgram(project, name, { old: listIds(serving, kept), kept: listIds(kept, []) }),

@@ -65,6 +65,8 @@ export interface Change {
   readonly problem?: string | undefined;
   /** Set if the copy of an old file has been missing for so long that the change may be tried again. */
   readonly isStuck?: boolean;
+  /** The failures that have not stopped the rollback, such as that of an old migration. */
+  readonly notes?: readonly string[] | undefined;
 }
 
 interface LiveChange extends Change {
@@ -252,6 +254,7 @@ export class UnendedChanges {
       record: nextChange(change.record, event),
       failures: 0,
       isStuck: false,
+      ...event.type === "restarted" && { notes: event.notes },
     });
     change.problem = undefined;
     if (change.record.state !== "ended") return await this.#store(change.record).catch(() => {});

@@ -7,12 +7,12 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { ACTION_TIMEOUT_MAX_MS } from "../../../base/limits.ts";
+import { ACTION_TIMEOUT_DEFAULT_MS, ACTION_TIMEOUT_MAX_MS } from "../../../base/limits.ts";
 import { quote } from "../../../base/quote.ts";
 import { deriveReason } from "../../../model/private_span.ts";
 import { messageOf, refusedAction, withShortReason } from "../../outcomes.ts";
 import { PRESENT, type Projection } from "../../repairs/projection.ts";
-import { followingAction } from "../../repairs/traits.ts";
+import { findManagedPath, followingAction } from "../../repairs/traits.ts";
 import { type ChangeGroup, findChangeGroups, findWaiting } from "../../../model/change_groups.ts";
 import {
   type ActionObstacle,
@@ -298,8 +298,7 @@ class GroupChange {
     const first = differing[0]!;
     const parts = this.#parts;
     const { pipeline: { clock }, run, locks } = first;
-    const checks = [...parts, ...planned.map(({ task }) => task)].map(({ check }) => check);
-    const timeoutMs = Math.max(...checks.map(({ actionTimeoutMs }) => actionTimeoutMs));
+    const timeoutMs = chooseTimeoutMs(parts, planned.map(({ task }) => task));
     const recheckMs = Math.max(0, ...planned.map(({ task }) => task.check.recheckMs ?? 0));
     const whole = asWholeChange(first.check, { timeoutMs, recheckMs });
     const found = this.#found(first);
@@ -593,6 +592,18 @@ function findObstacle(task: Task): string | undefined {
   if (task.check.action === undefined) return withOther(task.check.name, "belongs to another run");
   const refusal = findRefusal(task);
   return refusal && `the change needs ${quote(task.check.name)}, which is refused: ${refusal}`;
+}
+
+/**
+ * The longest `action_timeout` of the checks of a change. The default of a check that only writes a file does not
+ * count, or a shorter timeout of the service would have no effect.
+ */
+function chooseTimeoutMs(parts: readonly Task[], services: readonly Task[]): number {
+  const isDefaultOfFile = ({ check }: Task) =>
+    check.actionTimeoutMs === ACTION_TIMEOUT_DEFAULT_MS && !followingAction(check) &&
+    findManagedPath(check) !== undefined;
+  const counted = parts.filter((task) => services.length === 0 || !isDefaultOfFile(task));
+  return Math.max(...[...counted, ...services].map(({ check }) => check.actionTimeoutMs));
 }
 
 function withOther(name: string, what: string): string {

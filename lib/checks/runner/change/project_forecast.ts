@@ -6,16 +6,18 @@
 import { Buffer } from "node:buffer";
 import type { Verb } from "../../../model/change_groups.ts";
 import type { ProbeContext } from "../../check_type.ts";
-import { type ComposeDraft, readConfig } from "../../probes/compose/config.ts";
+import { type ComposeDraft, nameImage, readConfig } from "../../probes/compose/config.ts";
 import { listVariableFiles, type ProjectSpec } from "../../probes/compose/spec.ts";
 import { isOutdated, type Project, readProject } from "../../probes/compose/project.ts";
-import { planProject, planRestart } from "../../repairs/compose/plan.ts";
+import { planProject, planRestart, withRestarting } from "../../repairs/compose/plan.ts";
 import { listEnvFiles, listReaders, NO_PATH } from "../../repairs/compose/readers.ts";
 import {
   describeRisks,
+  findGapRefusal,
   findResourceRefusal,
   findStartFirstRefusal,
 } from "../../repairs/compose/risks.ts";
+import { isRunning } from "../../repairs/compose/services.ts";
 import { type RepairPlan, RepairRefusal } from "../../repairs/repair.ts";
 
 /** The repair of a check that a project subscribes to. */
@@ -59,13 +61,16 @@ export async function forecastProject(
   if (draft === undefined && spec.paths.includes(path)) return "";
   const users = Object.keys(project.config.services)
     .filter((name) => listEnvFiles(raw, name).includes(path));
-  const changed = withOutdated(project, users);
-  const { preparations = [], changes = [] } = draft || users.length > 0
+  const changed = withBuilds(withOutdated(project, users));
+  const { preparations = [], changes = [], renewed = [] } = draft || users.length > 0
     ? planProject(changed, "change")
     : {};
   const isKept = (name: string) =>
     !changed.services.some((it) => it.name === name && it.containers.some(isOutdated));
   const readers = verb === "restart" ? listReaders(project, [path], raw).filter(isKept) : [];
+  const restarted = withRestarting(project, readers).filter(isRunning);
+  const gap = !isRollback && findGapRefusal(project, [...renewed, ...restarted]);
+  if (gap) throw new RepairRefusal(gap);
   const steps = [...preparations, ...changes, ...planRestart(project, readers)];
   const text = join(steps.map(({ words }) => words));
   if (draft === undefined) return text;
@@ -83,6 +88,19 @@ function withOutdated(project: Project, names: readonly string[]): Project {
     ),
   }));
   return { ...project, services, isApplied: false };
+}
+
+/** The project after builds that change each of their images. */
+function withBuilds(project: Project): Project {
+  const { config } = project;
+  const built = project.services.filter((it) => it.config.build)
+    .map(({ name }) => nameImage(config, name));
+  const services = project.services.map((service) =>
+    built.includes(nameImage(config, service.name))
+      ? { ...service, containers: service.containers.map((it) => ({ ...it, hasMovedTag: true })) }
+      : service
+  );
+  return { ...project, services };
 }
 
 function findDraft(path: string, plan: RepairPlan | undefined): ComposeDraft | undefined {

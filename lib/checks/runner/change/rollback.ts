@@ -116,9 +116,10 @@ export async function restartServices(
   const { units, timers, closing } = parts;
   const run: RunUnitCommand = (command, unit) =>
     runProgram(record, parts, unitProgram(command, unit), `the ${command} of ${unit}`);
-  const runSteps = ({ unit }: RecordedService): ProjectRunner => (
-    { run: (step) => runProgram(record, parts, step, `the update of ${unit}`) }
-  );
+  const runSteps = ({ unit }: RecordedService): ProjectRunner => ({
+    run: (step) => runProgram(record, parts, step, `the update of ${unit}`),
+    timeoutMs: record.timeoutMs,
+  });
   if (record.stopsServices) {
     for (const service of record.restarts.filter(({ wasDown }) => wasDown)) {
       const { unit, project } = service;
@@ -130,12 +131,14 @@ export async function restartServices(
   const errors: unknown[] = [];
   await units.recoverSockets(record.services, run).catch((error) => errors.push(error));
   const restarts: RecordedService[] = [];
+  const notes: string[] = [];
   for (const service of sortForRestart(record.restarts)) {
     if (service.project && await units.projects.isTakenDown(service.project)) continue;
     restarts.push(service);
     if (hasStartedSince(service, await units.readService(service))) continue;
     const recovered = service.project
       ? units.projects.bringUp(service.project, runSteps(service), "rollback")
+        .then((note) => note && notes.push(note))
       : units.recover(service, run);
     await recovered.catch((error) => service.wasDown || errors.push(error));
   }
@@ -149,7 +152,7 @@ export async function restartServices(
     if (service.wasDown || isWorking(service, now) || isComing) continue;
     throw new HostError(`${service.unit} does not run with the old files`);
   }
-  return { type: "restarted" };
+  return { type: "restarted", notes };
 }
 
 function throwIfFailed(end: OrderEnd): OrderEnd {

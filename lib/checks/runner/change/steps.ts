@@ -283,10 +283,16 @@ export class ChangeSteps {
   ): Promise<void> {
     const { task, task: { check, pipeline: { changes, units } } } = service;
     const { name, mayRun } = findServiceTraits(check)!;
-    const announce = () => changes.record(this.#change, { type: "restarting", service: recorded });
+    const announce = (project = recorded.project) =>
+      changes.record(this.#change, { type: "restarting", service: { ...recorded, project } });
     if (recorded.project) {
       const run = (step: ProjectStep) => this.#runProjectStep(service, step);
-      return await units.projects.bringUp(recorded.project, { run, announce }, "change");
+      const runner = { run, announce, timeoutMs: this.#order.timeoutMs };
+      const isRollback = this.#listCauses().every((name) => task.run.isRollback?.(name));
+      const cause = isRollback ? "rollback" : "change";
+      const note = await units.projects.bringUp(recorded.project, runner, cause);
+      if (note) this.#done.push(note);
+      return;
     }
     if (isUp || !recorded.wasDown || recorded.runsOnce) {
       await announce();
@@ -441,9 +447,9 @@ export class ChangeSteps {
       await changes.fail(change, { type: "kept" });
       end = { state: "left", fault: { of: "host" } };
     }
-    if (error === undefined) return { ...failed, ...end };
-    const { exit, ...texts } = await this.#explain(error, step, period, projectLog);
-    return { ...failed, ...end, ...texts, ...exit && { cause: `${cause}; ${exit}` } };
+    const { exit, ...texts } = error ? await this.#explain(error, step, period, projectLog) : {};
+    const causes = [cause, exit ?? [], change.notes ?? []].flat();
+    return { ...failed, ...end, ...texts, cause: causes.join("; ") };
   }
 
   /** Collects the output of `validate` or of the service that explains a failure. */

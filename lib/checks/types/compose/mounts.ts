@@ -1,6 +1,6 @@
 /**
- * Finds the files that the services of a Compose project mount, in the text of its files. The client has no Compose
- * to ask, so this misses the paths with variables, and the included files.
+ * Finds the services of a Compose project, and the files that they mount, in the text of its files. The client has no
+ * Compose to ask, so this misses the values with variables, and the included files.
  * @module
  */
 import { resolve } from "@std/path";
@@ -26,6 +26,17 @@ export function listMounts(text: string, folder: string): string[] {
       ...granted.map((it) => pick(it, "file")),
     ].flatMap((path) => typeof path === "string" ? resolve("/", folder, path) : []);
   });
+}
+
+/** The services in the texts of a project's files, by name. A key of a later file replaces that of an earlier one. */
+export function listServices(texts: readonly string[]): [string, Record<string, FieldValue>][] {
+  const merged = new Map<string, Record<string, FieldValue>>();
+  for (const services of texts.flatMap(parse).map((file) => pick(file, "services"))) {
+    for (const [name, service] of isObject(services) ? Object.entries(services) : []) {
+      if (isObject(service)) merged.set(name, { ...merged.get(name), ...service });
+    }
+  }
+  return [...merged];
 }
 
 /** A template is read with all its branches. */

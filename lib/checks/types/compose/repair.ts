@@ -8,6 +8,7 @@ import type { FieldValue } from "../../../model/check.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { findFolder, listVariableFiles, type ProjectSpec } from "../../probes/compose/spec.ts";
 import { needsWholeUp, type Project, type UnreadProject } from "../../probes/compose/project.ts";
+import { describeIgnoredPull } from "../../probes/compose/pull_policy.ts";
 import { planProject, planStop } from "../../repairs/compose/plan.ts";
 import { awaitProgram, formatValidation } from "../../repairs/compose/programs.ts";
 import { describeRisks } from "../../repairs/compose/risks.ts";
@@ -60,6 +61,12 @@ export const COMPOSE_REPAIR: RepairTraits = {
     const { listMounts } = await import("./mounts.ts"); // It loads the YAML parser.
     const spec = readSpec(fields);
     return spec.paths.flatMap((path) => listMounts(read(path), findFolder(spec)));
+  },
+  async listFileMistakes(fields, read) {
+    const { listServices } = await import("./mounts.ts");
+    const { paths, mayRun } = readSpec(fields);
+    const services = mayRun ? listServices(paths.map(read)) : [];
+    return services.flatMap(([name, service]) => describeIgnoredPull(name, service) ?? []);
   },
   listOmittedFiles(fields) {
     const { paths } = readSpec(fields);

@@ -25,6 +25,7 @@ import { formatConfigCommand, type ProjectSpec } from "../../probes/compose/spec
 import {
   listDoubts,
   listFaults,
+  listIgnoredPulls,
   listRunning,
   listUnknownProfiles,
 } from "../../probes/compose/faults.ts";
@@ -134,7 +135,10 @@ export const COMPOSE: CheckType = defineCheckType({
     const project = await readStarted(spec, context);
     context.keepSeen?.(project);
     if (isProjectDown(project)) context.isDown?.();
-    const outcome = judge(project, project.config ? await trackDeactivated(project, context) : []);
+    const outcome = judge(project, {
+      deactivated: project.config ? await trackDeactivated(project, context) : [],
+      repairs: given.repair === true,
+    });
     // Otherwise its containers have shown that Compose works.
     if (project.config && outcome.status !== "pass") await requireCompose(context);
     return outcome;
@@ -179,7 +183,10 @@ function describeUnread({ spec, missing, directory }: UnreadProject): string {
   return `Compose rejects its files; to see why, run: ${formatConfigCommand(spec)} --quiet`;
 }
 
-function judge(project: Project | UnreadProject, deactivated: readonly string[]): ProbeOutcome {
+function judge(
+  project: Project | UnreadProject,
+  { deactivated, repairs }: { readonly deactivated: readonly string[]; readonly repairs: boolean },
+): ProbeOutcome {
   const { spec } = project;
   const describe = (clauses: readonly string[]) => `${nameProject(spec)}: ${clauses.join("; ")}`;
   if (project.config === undefined) {
@@ -194,6 +201,7 @@ function judge(project: Project | UnreadProject, deactivated: readonly string[])
   const doubts = [
     ...listUnknownProfiles(project),
     ...spec.mayRun ? listDoubts(project) : [],
+    ...spec.mayRun && repairs ? listIgnoredPulls(project) : [],
     ...deactivated.map((name) =>
       `${name} still runs, although its profile is no longer active; stop it`
     ),
