@@ -5,6 +5,7 @@
 import { ApiClient } from "../../daemon/api/api_client.ts";
 import type { RequestSource } from "../../daemon/api/client.ts";
 import type { Reply } from "../../daemon/api/protocol.ts";
+import { REQUESTS } from "../../daemon/api/requests.ts";
 import { formatAddress } from "../../base/address.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { ERROR_KINDS, UnreachableError, UsageError } from "../../base/errors.ts";
@@ -71,8 +72,7 @@ export async function repliesTo(
 ): Promise<Reply[]> {
   const replies: Reply[] = [];
   if (await follow(context, request, (reply) => replies.push(reply))) return replies;
-  const isWrite = typeof request !== "function" &&
-    ["put_entry", "put_secret"].includes(request.type);
+  const isWrite = typeof request !== "function" && REQUESTS[request.type].writes;
   throw makeTimeoutError(context, isWrite ? UNCONFIRMED_WRITE : timeoutCause);
 }
 

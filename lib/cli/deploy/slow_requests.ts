@@ -3,6 +3,7 @@
  * @module
  */
 import type { RequestSource } from "../../daemon/api/client.ts";
+import { REQUESTS } from "../../daemon/api/requests.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { showProgress, type WaitingLine } from "./deploy_output.ts";
@@ -56,7 +57,7 @@ export function explainSlowRequests<Context extends CommandContext>(context: Con
     printError: noting(context.printError),
     client: {
       async *request(request, options) {
-        const what = describeWait(request);
+        const what = describeAwaitedReply(request);
         using _watch = what === undefined ? undefined : watch(what);
         yield* client.request(request, options);
       },
@@ -64,9 +65,9 @@ export function explainSlowRequests<Context extends CommandContext>(context: Con
   });
 }
 
-function describeWait(request: RequestSource): string | undefined {
+function describeAwaitedReply(request: RequestSource): string | undefined {
   const type = typeof request === "function" ? undefined : request.type;
   if (type === "deployment_reports" || type === "renew_deployment") return undefined;
-  const isWrite = type === "put_entry" || type === "put_secret";
+  const isWrite = type !== undefined && REQUESTS[type].writes;
   return isWrite ? "to confirm that they have the change" : "to report their state";
 }

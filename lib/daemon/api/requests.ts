@@ -99,6 +99,8 @@ export interface RequestDefinition<FieldCodecs, Early, Last> {
   readonly replies?: readonly Early[];
   /** The last reply, unless that is `error`. */
   readonly last: Last;
+  /** Set if it stores an entry, and replies only when the members have confirmed it. A timeout undoes nothing. */
+  readonly writes?: true;
   /** What it changes, for the audit log. Absent if it only reads, or is recorded as a batch. */
   readonly changes?: (request: Values<FieldCodecs>) => string;
 }
@@ -357,6 +359,7 @@ export const REQUESTS = {
    */
   put_entry: request({
     role: "operator",
+    writes: true,
     fields: {
       /** The new version. Sending the version that the daemon already has is allowed. */
       entry: ENTRY,
@@ -399,6 +402,7 @@ export const REQUESTS = {
   /** Writes the next version of a secret, and gives its value to the members of its target. */
   put_secret: request({
     role: "admin",
+    writes: true,
     fields: {
       /**
        * An entry of the map `secrets`. Its value is an array that begins with the target, the commitment

@@ -5,6 +5,7 @@
 import type { Caller } from "../../../operations/security/tokens/caller.ts";
 import { ApiClient } from "../../api/api_client.ts";
 import type { Reply, ReplyErrorCode, Request } from "../../api/protocol.ts";
+import { REQUESTS } from "../../api/requests.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import type { HttpContext } from "../context.ts";
 import { type ErrorRecord, HttpError } from "../errors.ts";
@@ -27,7 +28,7 @@ export class CallerClient extends ApiClient {
   readonly caller: Caller;
 
   constructor(context: HttpContext, caller: Caller) {
-    super((request) => repliesTo(request, context, caller));
+    super((request) => handleAsCaller(request, context, caller));
     this.context = context;
     this.caller = caller;
   }
@@ -43,7 +44,7 @@ export class CallerClient extends ApiClient {
   }
 }
 
-async function repliesTo(
+async function handleAsCaller(
   request: Request,
   { requests, timers }: HttpContext,
   caller: Caller,
@@ -55,7 +56,7 @@ async function repliesTo(
   const failure = replies.find((reply) => reply.type === "error");
   if (failure !== undefined) throw new HttpError(CODES[failure.code], failure.message);
   if (!late.signal.aborted) return replies;
-  const effect = request.type === "put_entry" ? "the change is stored, but " : "";
+  const effect = REQUESTS[request.type].writes ? "the change is stored, but " : "";
   const time = formatDuration(ANSWER_TIMEOUT_MS);
   throw new HttpError("busy", `${effect}not all members have answered within ${time}`);
 }
