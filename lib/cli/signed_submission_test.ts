@@ -88,7 +88,7 @@ Deno.test("-sign signs every part of the batch", async () => {
       ...expected,
       id: batch.id,
       originName: "desk",
-      sender: { user: "ada", ...args[0] === "check" && { file: "f" } },
+      sender: { user: "ada", ...args[0] === "check" && { file: "f", command: "check" } },
       ...(acts && { precedence: PRECEDENCE }),
       issuedAtMs,
       expiresAtMs: expiresInMs === 0 ? 0 : issuedAtMs + expiresInMs,

@@ -38,7 +38,7 @@ export function describeBatch(batch: Batch): BatchDescription {
   const known = DESCRIBED.get(batch);
   if (known !== undefined) return known;
   const body = readBody(batch.body);
-  const command = commandOf(body);
+  const command = formatCommand(body, batch.sender);
   const description = {
     ...(command !== undefined && { command: shortened(command) }),
     ...((body.type === "dry_run" || body.type === "stored_dry_run") && { dryRun: true }),
@@ -57,27 +57,32 @@ export function nameSubject(batch: Batch, body: ReadBody): string | undefined {
   return describeBatch(batch).command ?? batch.sender?.file;
 }
 
-/**
- * Recognizes the command of a batch. `gcheck run` and the `copy` of a file send one check, named `command`,
- * that keeps its output. The `copy` of a folder sends one check named `folder`, which lacks the name of its
- * source.
- */
-function commandOf(body: ReadBody): string | undefined {
+/** The command line of `gcheck run` or `copy`. That of a folder lacks the name of its source. */
+function formatCommand(body: ReadBody, sender: Sender | undefined): string | undefined {
   if (!("checks" in body) || body.checks.length !== 1) return undefined;
-  const { name, type, fields } = body.checks[0]!;
-  const { command, output, secret, path, delete: deletes } = fields;
-  if (isFolderCopy(body.checks)) {
+  const { type, fields: { command, secret, path, delete: deletes } } = body.checks[0]!;
+  if (isFolderCopy(body.checks, sender)) {
     return `copy ${deletes ? "-delete " : ""}(folder) ${quoted(literalPath(String(path)))}`;
   }
-  if (name !== "command" || type !== "command" || output !== true || secret) return undefined;
+  const sent = findSentCommand(body.checks, sender);
+  if ((sent !== "run" && sent !== "copy") || type !== "command" || secret) return undefined;
   return Array.isArray(command) ? command.map(String).map(quoted).join(" ") : String(command);
 }
 
-/** Whether checks are those of `gcheck copy` of a folder. A sender that names a check file rules that out. */
-export function isFolderCopy(checks: readonly Check[], sender?: Sender): boolean {
-  if (checks.length !== 1 || sender?.file !== undefined) return false;
-  const { name, type, fields } = checks[0]!;
-  return name === "folder" && type === "directory_equals" && fields.repair === true;
+/** Whether checks are those of `gcheck copy` of a folder. */
+export function isFolderCopy(checks: readonly Check[], sender: Sender | undefined): boolean {
+  return checks.length === 1 && checks[0]!.type === "directory_equals" &&
+    findSentCommand(checks, sender) === "copy";
+}
+
+/** `sender.command` of a batch with one check. In a batch of 0.14.0, only the name of that check tells it. */
+function findSentCommand([check]: readonly Check[], sender: Sender = {}): string | undefined {
+  if (sender.command !== undefined || sender.file !== undefined || sender.plan) {
+    return sender.command;
+  }
+  const { name, type, fields } = check!;
+  if (name === "folder" && type === "directory_equals" && fields.repair === true) return "copy";
+  return name === "command" && fields.output === true ? "run" : undefined;
 }
 
 function quoted(word: string): string {

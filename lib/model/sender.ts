@@ -7,7 +7,7 @@ import { boolean, count, type Decoded, optional, record, text } from "../base/ms
 import { open, type Visibility } from "./visibility.ts";
 
 /** Who changed a replicated entry, such as a schedule. */
-export interface Author extends Omit<Sender, "file" | "plan"> {
+export interface Author extends Pick<Sender, "user" | "token"> {
   /** In Unix milliseconds, by the author's clock. */
   readonly atMs: number;
   readonly comment?: string;
@@ -25,6 +25,8 @@ export const SENDER = record({
   token: open(NAME),
   /** The names of the check files of `gcheck check`, without their folders, as `gcheck` states them. */
   file: open(NAME),
+  /** The command of `gcheck` that has sent the checks, such as `run` or `copy`. Absent up to 0.14.0. */
+  command: open(NAME),
   /** Set on the dry runs of a plan, which lists for people leave out, and only their targets get. */
   plan: open(optional(boolean)),
 });

@@ -14,9 +14,9 @@ const COUNTED = new WeakMap<Uint8Array, number>();
 /** The `changes` of some members, as in the counts of `BatchInfo`. */
 export function countEffects(
   parts: readonly MemberProgress[],
-  { dryRun, command }: Partial<BatchDescription> = {},
+  description: Partial<BatchDescription> = {},
 ): { readonly changes?: number } {
-  if (!dryRun && !isCopy(command)) return {};
+  if (!description.dryRun && !isCopy(description)) return {};
   const changes = parts.reduce((sum, part) => sum + countReport(part), 0);
   return changes === 0 ? {} : { changes };
 }

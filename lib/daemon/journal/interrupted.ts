@@ -83,10 +83,14 @@ export function followingChecks({ body, started, ended }: InterruptedRun): reado
  * Whether a run is a `copy` that has not begun to write, so that it can start again. Later batches may need its
  * file. A guard may have drained the member, and ends that only for a run that it resumes.
  */
-export function isUnwrittenCopy({ body, started, ended }: InterruptedRun): boolean {
+export function isUnwrittenCopy(
+  { body, started, ended }: InterruptedRun,
+  { sender }: Batch,
+): boolean {
   const read = readBody(body);
   if (read.type !== "checks" || read.guard || started.size + ended.length > 0) return false;
-  return isFolderCopy(read.checks) || read.checks.every((check) => findRepair(check)?.endCommand);
+  return isFolderCopy(read.checks, sender) ||
+    read.checks.every((check) => findRepair(check)?.endCommand);
 }
 
 const UNDECIDED: Outcome = {

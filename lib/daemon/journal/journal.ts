@@ -413,7 +413,7 @@ export class Journal implements BatchStore {
           continue;
         }
         const run = this.#interruptedRun(batch);
-        if (isUnwrittenCopy(run)) {
+        if (isUnwrittenCopy(run, batch)) {
           queued.push(batch);
           continue;
         }

@@ -3,6 +3,7 @@
  * of "passed" and "failed". It does not affect the verdict or the exit code.
  * @module
  */
+import type { Sender } from "../sender.ts";
 import type { CheckResult } from "../check.ts";
 import { plural } from "./text/counts.ts";
 
@@ -37,9 +38,11 @@ export function toEffectSource({ outcome, action, copy }: CheckResult): EffectSo
   };
 }
 
-/** Whether a batch's command was sent by `gcheck copy`. */
-export function isCopy(command = ""): boolean {
-  return command.startsWith("copy ");
+/** Whether `gcheck copy` has sent a batch. For a batch of 0.14.0, only its command line tells that. */
+export function isCopy(
+  { command = "", sender }: { readonly command?: string; readonly sender?: Sender } = {},
+): boolean {
+  return sender?.command === undefined ? command.startsWith("copy ") : sender.command === "copy";
 }
 
 /** Whether a result is a change or a planned change. */

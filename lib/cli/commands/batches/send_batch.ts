@@ -237,7 +237,7 @@ function unsignedBatch(
       target,
       expiresInMs: expiresInMs ?? (rollout === undefined ? defaultMs : ROLLOUT_EXPIRES_DEFAULT_MS),
       ...(expiresInMs !== undefined && { hasDeadline: true }),
-      sender: { user: context.user(), ...nameFiles(context) },
+      sender: { user: context.user(), command: context.settings.command, ...nameFiles(context) },
     },
     ...(limit === undefined ? {} : { limit }),
     ...(rollout === undefined ? {} : { rollout }),

@@ -2,6 +2,7 @@
  * Builds the JSON objects of `-output json` and `-output jsonl`; their types are in `json_types.ts`.
  * @module
  */
+import type { Sender } from "../../sender.ts";
 import { isTooOld } from "../../../base/features.ts";
 import type { ActionResult, CheckResult, CommandOutput } from "../../check.ts";
 import { parsePerformance } from "../../performance.ts";
@@ -36,6 +37,7 @@ import type {
   ReportRecord,
   ResultRecord,
   RolloutRecord,
+  SenderRecord,
   SentRecord,
   StateRecord,
   TargetRecord,
@@ -226,7 +228,7 @@ function stateRecord(state: BatchState): StateRecord {
     origin,
     partial: partial || undefined,
     command: state.command,
-    sender: state.sender,
+    sender: state.sender && senderRecord(state.sender),
     target: targetRecord(target),
     expires_at: expiryOf(expiresAtMs),
     cancelled,
@@ -395,4 +397,8 @@ function partRecord(progress: NodeResults): NodeRecord {
 
 function round(durationMs: number | undefined): number | undefined {
   return durationMs === undefined ? undefined : Math.round(durationMs * 1_000) / 1_000;
+}
+
+function senderRecord({ command: _, ...record }: Sender): SenderRecord {
+  return record;
 }

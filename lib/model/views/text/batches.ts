@@ -93,8 +93,8 @@ function isDryRun({ summary }: BatchInfo): boolean {
 function describeEffect(batch: BatchInfo, isNarrow: boolean): Cell | undefined {
   const { planned = 0, changes = 0 } = batch.counts ?? {};
   // A copy has one result for each member. The copy of a single file passes even in a dry run.
-  const members = isCopy(batch.command) ? changes : planned;
-  if (!isDryRun(batch) && isCopy(batch.command)) {
+  const members = isCopy(batch) ? changes : planned;
+  if (!isDryRun(batch) && isCopy(batch)) {
     return members > 0 ? { text: `${members} changed` } : undefined;
   }
   if (members > 0) return { text: `${members} to change`, style: "cyan" };
@@ -114,7 +114,7 @@ function contentText(
 ): string {
   const { summary, command } = batch;
   const text = command === undefined ? listText(summaryNames(summary), verbose) : printableCell(
-    isNarrow && isCopy(command) ? command.replace(COPY_FLAGS, "copy ") : `$ ${command}`,
+    isNarrow && isCopy(batch) ? command.replace(COPY_FLAGS, "copy ") : `$ ${command}`,
     { whole: verbose },
   );
   return `${isDryRun(batch) && !(isNarrow && hasEffect) ? "dry run: " : ""}${text}`;

@@ -86,7 +86,7 @@ function describeUnchanged(report: BatchReport): string | undefined {
   if (verdict !== "pass" || answered < nodes || passed === 0) return undefined;
   const members = plural(nodes, "member");
   if (dryRun) return `nothing would change on ${members}`;
-  return isCopy(state?.command) ? `nothing changed on ${members}` : undefined;
+  return isCopy(state) ? `nothing changed on ${members}` : undefined;
 }
 
 /** What a batch has changed or would change. The status has a headline of its own. */

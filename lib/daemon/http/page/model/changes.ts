@@ -43,7 +43,8 @@ function changesMembers({ event, subject, change = "" }: HistoryEventRecord): bo
 export function isPlainCommand(
   { event, change, repaired, causes, reason }: HistoryEventRecord,
 ): boolean {
-  return event === "batch" && change === "run" && !repaired && !causes && !isCopy(reason);
+  return event === "batch" && change === "run" && !repaired && !causes &&
+    !isCopy({ command: reason });
 }
 
 /** One entry among the latest changes: a batch, or the same repair on some members. */
