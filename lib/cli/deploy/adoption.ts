@@ -7,39 +7,8 @@ import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 import { findManagedPath } from "../../checks/repairs/traits.ts";
 import { isIrreversible } from "../../operations/deployments/rollback/scope.ts";
 import { hashCheck } from "../../operations/schedules/repair_log.ts";
-import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import type { DefinitionVersions } from "../../operations/schedules/versions.ts";
 import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
-import type { SecretChange } from "../commands/secrets/secret_plan.ts";
-import { hasNewDefinition } from "./planned_versions.ts";
-import type { SchedulePreview } from "./preview.ts";
-
-/**
- * Turns a current version that names a staged secret into a stage on all its members. An abort then returns them
- * to the current value, like the members of an abandoned deployment.
- */
-export function withSecretsAsStage(
-  preview: SchedulePreview,
-  secrets: readonly SecretChange[],
-): SchedulePreview {
-  const { plan, plan: { versions: { present, stage } } } = preview;
-  if (present?.secrets === undefined || !hasNewDefinition(plan)) return preview;
-  const named = present.secrets;
-  const current = named.map((each) => {
-    const secret = secrets.find((it) => it.secret.name === each.name)?.secret;
-    return secret?.stagedVersion === each.version ? { ...each, version: secret.version } : each;
-  });
-  if (current.every((each, index) => each === named[index])) return preview;
-  const versions = {
-    ...plan.versions,
-    present: { ...present, secrets: current },
-    ...stage === undefined && runsAtOnce(present) && {
-      stage: { definition: present, nodes: [...preview.targetedBefore] },
-      presentNumber: plan.current.entry!.counter,
-    },
-  };
-  return { ...preview, plan: { ...plan, versions } };
-}
 
 /** What such a stage may have changed, and the old version does not change back. */
 export function listUnrestorable({ present, stage }: DefinitionVersions): StageFailureRecord[] {

@@ -1,41 +1,61 @@
 /**
- * Which member tries a change first, and which of a member's failures are not caused by the change.
+ * Which changed checks a member would test, and which of a member's failures are not caused by the change.
  * @module
  */
-import { rendezvous } from "../../base/rendezvous.ts";
+import { quote } from "../../base/quote.ts";
 import { findWaiting } from "../../model/change_groups.ts";
+import type { Check } from "../../model/check.ts";
+import { isTargeted } from "../../model/views/member_selection.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
+import { listNames } from "./plan_output.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
 import type { SchedulePreview } from "./preview.ts";
-import { isChange, runsAction } from "./steps.ts";
 
 /** The names of some checks, by member. */
 export type ChecksByMember = ReadonlyMap<string, ReadonlySet<string>>;
 
 /**
- * The targeted members in the order of their stages. The canary is a member that would change, if possible a
- * healthy one that would restart a service or run an action. Of equal members, it is the one with the fewest
- * `oldFailureCounts`, because those hide what the change breaks. The members of an interrupted roll-out come first.
+ * The changed checks that each of the `targeted` members would run. Without a result of the dry run, its tags decide.
+ * A member that has not answered is not known to meet any other `only_if`.
  */
-export function orderMembers(
-  { plan, draft, targeted, steps }: SchedulePreview,
-  oldFailures: ChecksByMember,
-  oldFailureCounts: ReadonlyMap<string, number>,
-): string[] {
-  const changes = Map.groupBy(steps.filter(isChange), ({ node }) => node);
-  const earlier = new Set(plan.versions.stage?.nodes);
-  const rank = (node: string) => {
-    const own = changes.get(node) ?? [];
-    return [
-      !earlier.has(node),
-      own.length === 0,
-      own.every(({ kind }) => kind === "drift"),
-      !!oldFailures.get(node)?.size,
-      own.every((step) => step.restarts.length === 0 && !runsAction(step, draft?.checks ?? [])),
-    ].reduce((sum, isWorse) => 2 * sum + Number(isWorse), 0);
-  };
-  const ranks = new Map(targeted.map((node) => [node, rank(node)]));
-  const countOld = (node: string) => oldFailureCounts.get(node) ?? 0;
-  return rendezvous(plan.name, targeted)
-    .sort((a, b) => ranks.get(a)! - ranks.get(b)! || countOld(a) - countOld(b));
+export function listTests(
+  { plan, draft, hasStages, steps, results, targetedBefore }: Omit<SchedulePreview, "tests">,
+  targeted: readonly MemberInfo[],
+): ChecksByMember {
+  if (!hasNewDefinition(plan) || !hasStages) return new Map();
+  // A new secret changes a check too.
+  const introduced = steps.filter((it) => it.introduced && targetedBefore.has(it.node));
+  const named = new Set([...plan.change.differences ?? [], ...introduced].map((it) => it.check));
+  const changed = draft!.checks.filter(({ name }) => !plan.versions.present || named.has(name));
+  return new Map(targeted.map((member) => {
+    const own = results.get(member.name);
+    const isBarred = ({ skip, onlyIf }: Check) =>
+      skip || (onlyIf?.type === "target" ? !isTargeted(member, onlyIf.target) : onlyIf && !own);
+    const barred = draft!.checks.filter(isBarred).map(({ name }) => name);
+    const waiting = findWaiting(draft!.checks, barred, { inGroups: false });
+    const running = changed.map(({ name }) => name).filter((name) => {
+      const outcome = own?.get(name)?.outcome;
+      if (outcome === undefined) return !barred.includes(name) && !waiting.has(name);
+      return outcome.status !== "skipped" || !outcome.planned;
+    });
+    return [member.name, new Set(running)];
+  }));
+}
+
+/** Names the first changed check that only `absent` members would run, and none of the `testers`. A rollback has none. */
+export function describeUntested(
+  { plan: { name, context }, draft, tests }: SchedulePreview,
+  { testers, absent }: Readonly<Record<"testers" | "absent", readonly string[]>>,
+): string | undefined {
+  if (draft?.restores !== undefined || absent.length === 0) return undefined;
+  const collect = (nodes: readonly string[]) =>
+    new Set(nodes.flatMap((it) => [...tests.get(it) ?? []]));
+  const [check] = collect(absent).difference(collect(testers));
+  if (check === undefined) return undefined;
+  const names = listNames(absent.filter((node) => tests.get(node)?.has(check)), context);
+  return `no member can test the changed check ${
+    quote(check)
+  } of schedule ${name} while ${names} cannot be changed`;
 }
 
 /** The unchanged checks that would fail even without the change, according to the dry run. */

@@ -1,40 +1,28 @@
 /**
- * Ends a deployment. A failure, `schedule rollback` and a deploy of the old files all abort it here, with
- * nothing but its record and the stored entries. The members then roll back their own changes.
+ * Aborts a deployment, and waits for its members. A failure, `schedule rollback` and a deploy of the old files all
+ * do that here, with nothing but its record and the stored entries. The members then roll back their own changes.
  * @module
  */
-import { UsageError } from "../../base/errors.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
 import {
   describeRollbackWait,
   readRecovery,
 } from "../../operations/deployments/rollback_reports.ts";
-import {
-  CAUSE_MAX_BYTES,
-  type Deployment,
-  isWithdrawnFrom,
-  listRolledBack,
-  promotesSecret,
-} from "../../operations/deployments/record.ts";
+import { CAUSE_MAX_BYTES, listRolledBack } from "../../operations/deployments/record.ts";
 import { findProgress } from "../../operations/deployments/report.ts";
-import { findStep } from "../../operations/deployments/lineage.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
-import {
-  type DefinitionVersions,
-  withoutStage,
-  withStageAsPresent,
-} from "../../operations/schedules/versions.ts";
-import type { WrittenEntry } from "../../daemon/api/entry_changes.ts";
-import { writeVersions } from "../commands/schedules/schedule_entry.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
 import { readStored, type Stored } from "../commands/schedules/schedule_plan.ts";
-import { endStagedSecret } from "../commands/secrets/value_sender.ts";
+import { selectMembers } from "../commands/secrets/secret_plan.ts";
 import { printProgress } from "./deploy_output.ts";
 import { assignPart, awaitEach } from "./member_poll.ts";
-import type { DeploymentSession } from "./session.ts";
+import { type DeploymentSession, untilAnswered } from "./session.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import type { ServiceQuotes } from "../../operations/deployments/cause.ts";
 import { warn } from "../safety_checks.ts";
-import { withPartialAbort } from "../../operations/schedules/kept_versions.ts";
+import type { DeployedScheduleRecord } from "../../model/views/records/plan_records.ts";
+import type { SchedulePreview } from "./preview.ts";
+import type { StepEntry } from "./step_entry.ts";
 
 /** The most paths in one line. */
 const PATHS_MAX = 10;
@@ -74,94 +62,45 @@ export async function abortDeployment(
 }
 
 /**
- * Writes what the record of an ended or stopped deployment says into the entries that still have its stages. Resolves
- * with those entries, by schedule.
+ * Waits until the members have run the entries that these steps have written, so that `status` is complete afterwards.
+ * That includes the members that have joined too late for a stage.
  */
-export async function closeStages(session: DeploymentSession): Promise<Map<string, WrittenEntry>> {
-  const { context, signer, deployment, deployment: { steps } } = session;
-  const written = new Map<string, WrittenEntry>();
-  for (const stored of await readStaged(session, steps.map(({ schedule }) => schedule))) {
-    const { name } = stored;
-    const next = applyVerdict(deployment, stored);
-    if (next === undefined) continue;
-    try {
-      written.set(name, await writeVersions(context, stored, next, signer));
-    } catch (error) {
-      // Another client may be ending the same deployment.
-      const isClosed = error instanceof UsageError && !(await readStaged(session, [name])).length;
-      if (!isClosed) throw error;
-    }
-  }
-  return written;
-}
-
-/** Promotes or drops the staged secrets of an ended deployment, without their values. */
-export async function closeSecrets(
-  { context, signer, deployment }: Pick<DeploymentSession, "context" | "signer" | "deployment">,
-): Promise<void> {
-  for (const secret of deployment.secrets) {
-    const isPromoted = promotesSecret(deployment, secret.name);
-    if (!await endStagedSecret(context, secret, { isPromoted, signer })) continue;
-    printProgress(
-      context,
-      `secret ${secret.name} ${isPromoted ? "has its new" : "keeps its old"} value`,
-    );
-  }
-}
-
-/** Waits until members have run the current entry of a schedule, so that `status` is complete afterwards. */
-export async function awaitFinalRun(
+export async function awaitFinalRuns(
   session: DeploymentSession,
-  schedule: string,
-  nodes: Iterable<string>,
+  steps: readonly { entry: StepEntry; preview: SchedulePreview; record: DeployedScheduleRecord }[],
 ): Promise<void> {
-  const { current, versions: { present: definition } } = await readStored(
-    session.context,
-    schedule,
-  );
-  if (!runsAtOnce(definition)) return;
-  const { clock, settings } = session.context;
-  const deadlineMs = clock.nowMs() + settings.timeoutMs;
-  const order = { parts: assignPart(nodes, "changed"), query: { schedule }, definition };
-  await awaitEach(session, order, (member) => {
-    const { entry, phase, isRepairing, activity } = findProgress(member, schedule)!;
-    const isOpen = entry !== current.entry!.hash || phase === "running" || phase === "waiting";
-    const isAwaited = isOpen && (isRepairing || clock.nowMs() < deadlineMs);
-    return isAwaited ? activity ?? "it runs the checks" : undefined;
-  });
+  const { context, context: { clock, settings } } = session;
+  const members = await untilAnswered(context, () => apiOf(context).members());
+  for (const { entry, preview: { draft, state }, record: { schedule, left_out } } of steps) {
+    if (!entry.hasWritten || state || draft === undefined) continue;
+    const { current, versions: { present: definition } } = await readStored(context, schedule);
+    if (!runsAtOnce(definition)) continue;
+    const targeted = selectMembers(members, draft.target).map(({ name }) => name);
+    const parts = assignPart(targeted.filter((node) => !left_out.includes(node)), "changed");
+    const deadlineMs = clock.nowMs() + settings.timeoutMs;
+    await awaitEach(session, { parts, query: { schedule }, definition }, (member) => {
+      const { entry, phase, isRepairing, activity } = findProgress(member, schedule)!;
+      const isOpen = entry !== current.entry!.hash || phase === "running" || phase === "waiting";
+      const isAwaited = isOpen && (isRepairing || clock.nowMs() < deadlineMs);
+      return isAwaited ? activity ?? "it runs the checks" : undefined;
+    });
+  }
 }
 
-/** The members in the stages of the deployment, including withdrawn stages. */
-export async function listStagedMembers(session: DeploymentSession): Promise<string[]> {
-  const staged = await readStaged(session, session.deployment.steps.map((it) => it.schedule));
-  return staged.flatMap(({ versions }) => versions.stage?.nodes ?? []);
-}
-
-/** The entries of those schedules that have a stage of the deployment, or that its commit has removed. */
-async function readStaged(session: DeploymentSession, names: readonly string[]): Promise<Stored[]> {
+/** The entries that have a stage of the deployment, or that its commit has removed; by default of all schedules. */
+export async function readStaged(
+  session: DeploymentSession,
+  names?: readonly string[],
+): Promise<Stored[]> {
   const { entries } = await session.read();
   const staged: Stored[] = [];
   for (const { schedule, hash, hasStage } of entries) {
-    if (!hasStage || !names.includes(schedule)) continue;
+    if (!hasStage || names?.includes(schedule) === false) continue;
     const stored = await readStored(session.context, schedule);
     const isOwn = stored.versions.stage?.deployment === session.deployment.id;
     if (isOwn || stored.current.entry?.hash === hash) staged.push(stored);
   }
   return staged;
-}
-
-/** The versions that the record of an ended or stopped deployment leaves of a schedule; undefined if it has them. */
-function applyVerdict(
-  deployment: Deployment,
-  { name, versions }: Stored,
-): DefinitionVersions | undefined {
-  if (deployment.state === "running") {
-    const nodes = versions.stage!.nodes.filter((node) => isWithdrawnFrom(deployment, name, node));
-    const stage = withPartialAbort(versions.stage!, nodes, deployment);
-    return stage === versions.stage ? undefined : { ...versions, stage };
-  }
-  if (deployment.rolledBack.includes(name)) return withoutStage(versions);
-  return findStep(deployment, name)!.to === undefined ? {} : withStageAsPresent(versions);
 }
 
 /** Waits until the members of a withdrawn stage have rolled back. `returning` go back to a kept version. */

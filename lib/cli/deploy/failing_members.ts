@@ -17,13 +17,15 @@ import { findWaiting } from "../../model/change_groups.ts";
 import { isAtMostWarning } from "../../model/check.ts";
 import type { MemberStatus } from "../../model/views/fleet_model.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
-import { findOldFailures, orderMembers } from "./canary.ts";
+import { rendezvous } from "../../base/rendezvous.ts";
+import { findOldFailures } from "./canary.ts";
+import type { StageCandidate } from "./choose_stage.ts";
 import type { DeploymentJudge, PassedStage } from "./judge.ts";
 import { describeLaterStep } from "./later_step.ts";
 import { OBSERVERS_MAX } from "./new_record.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { type DeploymentSession, untilAnswered } from "./session.ts";
-import { isChange } from "./steps.ts";
+import { isChange, runsAction } from "./steps.ts";
 
 /** Why a member is broken, if it is. */
 type Condition = "drained" | "damaged" | "out of service" | "failing" | "healthy";
@@ -116,7 +118,7 @@ export class FailingMembers {
   }
 
   /** Whether an earlier step has broken a member, which this step is to mend, and can be rolled back on. */
-  awaitsFix(node: string): boolean {
+  #awaitsFix(node: string): boolean {
     const { index } = this.#facts;
     return !this.#isIrreversible && this.#changing.has(node) &&
       this.#listOpen(node).some(({ since, until, nodes }) =>
@@ -156,7 +158,7 @@ export class FailingMembers {
   }
 
   /** Whether a member comes before the healthy ones. One that still serves waits if the change was no fix. */
-  isUrgent(node: string): boolean {
+  #isUrgent(node: string): boolean {
     if (this.hasProvenFix(node) || this.#leadsRetry(node)) return true;
     const condition = this.#readCondition(node);
     if (condition !== "failing") return condition !== "healthy";
@@ -167,37 +169,30 @@ export class FailingMembers {
       !!this.#facts.session.deployment.isRollback;
   }
 
-  /**
-   * Sorts members for the next stage. After the urgent ones comes the canary, if possible one that a failed try has
-   * reached. After the canary come the members with other failures, since the change may be their fix. A
-   * rollback is meant as a fix, so it begins with those.
-   */
-  sort(nodes: readonly string[], { needsCanary }: { readonly needsCanary: boolean }): string[] {
-    const { preview, judge, hit, victims, session: { deployment: { isRollback } } } = this.#facts;
-    const counts = new Map(
-      nodes.map((
+  /** What `chooseStage` needs to know of these members, in an order that differs between schedules. */
+  describe(nodes: readonly string[]): Omit<StageCandidate, "untested">[] {
+    const { preview, preview: { plan, draft }, judge, hit, victims, rotated } = this.#facts;
+    const changes = Map.groupBy(preview.steps.filter(isChange), ({ node }) => node);
+    const oldFailures = findOldFailures(preview);
+    return rendezvous(plan.name, nodes).map((node) => {
+      const own = changes.get(node) ?? [];
+      const old = this.#listOld(node);
+      return {
         node,
-      ) => [node, judge.baselines.get(node)?.oldFailureCount ?? this.#listOld(node).length]),
-    );
-    const usual = orderMembers(preview, findOldFailures(preview), counts);
-    const rankHit = (node: string) =>
-      hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length;
-    const ranks = new Map(nodes.map((node) => [node, [
-      this.#rankUrgency(node),
-      Number(!victims.includes(node)),
-      // A member that has missed the plan takes its baseline late, which exempts what earlier steps have broken.
-      Number(!judge.hasFirstBaseline(node)),
-      Number(needsCanary && this.isBroken(node)),
-      Number(this.#facts.rotated.includes(node)),
-      Number(rankHit(node) === hit.length),
-      // A failure that all members share must not hide the one that is down.
-      this.isUrgent(node) ? -this.#listOld(node).filter((it) => this.#canFix(it)).length : 0,
-      rankHit(node),
-      needsCanary && !isRollback ? 0 : -counts.get(node)!,
-    ]]));
-    const compare = (a: string, b: string) =>
-      ranks.get(a)!.map((rank, at) => rank - ranks.get(b)![at]!).find(Boolean) ?? 0;
-    return usual.filter((node) => ranks.has(node)).sort(compare);
+        awaitsFix: this.#awaitsFix(node),
+        urgency: this.#isUrgent(node) ? this.#rankUrgency(node) : undefined,
+        isVictim: victims.includes(node),
+        hitAt: hit.includes(node) && own.length > 0 ? hit.indexOf(node) : undefined,
+        isLate: !judge.hasFirstBaseline(node),
+        hasNewSecret: rotated.includes(node),
+        isStaged: !!plan.versions.stage?.nodes.includes(node),
+        effect: own.some(({ kind }) => kind === "change") ? "change" : own[0] ? "drift" : "none",
+        restarts: own.some((it) => it.restarts.length > 0 || runsAction(it, draft!.checks)),
+        failsSchedule: !!oldFailures.get(node)?.size,
+        failures: judge.baselines.get(node)?.oldFailureCount ?? old.length,
+        fixable: old.filter((it) => this.#canFix(it)).length,
+      };
+    });
   }
 
   /** Notes which checks an inspection has found fixed. */
@@ -235,7 +230,6 @@ export class FailingMembers {
 
   /** A drained member may hold the lease that the others need. One that only sees others fail comes last. */
   #rankUrgency(node: string): number {
-    if (!this.isUrgent(node)) return 6;
     const condition = this.#readCondition(node);
     if (condition === "drained") return 0;
     const isAffected = this.#listOld(node).some((failure) => this.#isAffected(failure));

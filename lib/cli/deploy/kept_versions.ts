@@ -73,7 +73,8 @@ async function rollBack(
     recoveries.set(step.plan.name, (await step.holders.drop(running, step.holders.waiting))!);
   }
   // Gives a load balancer time to notice.
-  const inspect = () => findUnrecovered(running, recoveries, { step: from, changed: [] });
+  const inspect = () =>
+    findUnrecovered(running, recoveries, { step: from, changed: [], wait: "recovery" });
   let unrecovered = await inspect();
   // A later version that has only followed the dropped one, such as a proxy with its port, is no fix any more.
   for (const step of running.steps.slice(from + 1)) {

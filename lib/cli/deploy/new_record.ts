@@ -13,7 +13,7 @@ import {
 } from "../../operations/deployments/record.ts";
 import { digestVersion } from "../../operations/schedules/version_digest.ts";
 import { splitStage } from "../../operations/schedules/versions.ts";
-import type { DeploymentView } from "../../operations/deployments/report.ts";
+import { findStep } from "../../operations/deployments/lineage.ts";
 import type { NamedVersion } from "../../model/secret_versions.ts";
 import { newBatchId } from "../../model/id.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
@@ -27,6 +27,7 @@ import { authorOf } from "../commands/entries.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { selectMembers } from "../commands/secrets/secret_plan.ts";
 import type { FileComparison } from "./file_comparison.ts";
+import type { SchedulePreview } from "./preview.ts";
 import { isSilenced } from "./steps.ts";
 import { findKey } from "./stored_versions.ts";
 import { findRecordedOrigin } from "../commands/schedules/origins.ts";
@@ -89,31 +90,31 @@ export async function listOldFailures(
   });
 }
 
-/** The record for `plans`, which will change the members `changing`. `known` are all deployments. */
+/** The record for a plan that will change the members `changing`. `history` has all deployments, the newest first. */
 export function makeDeployment(
   context: ContextWith<"ignored" | "judgesAll">,
   compared: FileComparison,
-  { plans, changing, known, oldFailures }: {
-    readonly plans: readonly Plan[];
+  { previews, changing, history: all, oldFailures }: {
+    readonly previews: readonly SchedulePreview[];
     readonly changing: ReadonlySet<string>;
-    readonly known: readonly DeploymentView[];
+    readonly history: readonly Deployment[];
     /** As `listOldFailures` returns them. */
     readonly oldFailures: readonly string[];
   },
 ): Deployment {
   const { random, settings: { argument = "", ignored = [], judgesAll } } = context;
   const author = authorOf(context);
-  const all = known.map(({ deployment }) => deployment);
+  const plans = previews.map(({ plan }) => plan);
   const continued = all
     .filter(({ id }) => plans.some(({ versions }) => versions.stage?.deployment === id));
   const deployment: Deployment = {
     id: newBatchId({ wallMs: author.atMs, random }),
-    number: (known[0]?.deployment.number ?? 0) + 1,
+    number: (all[0]?.number ?? 0) + 1,
     author: { ...author, token: compared.caller.token },
     source: compared.file.rollback ?? argument,
     commit: compared.file.origin?.commit,
     isRollback: compared.file.rollback !== undefined,
-    steps: plans.map((plan) => makeStep(plan, compared)),
+    steps: previews.map((preview) => makeStep(preview, compared, continued)),
     secrets: compared.secrets?.toStage ?? [],
     observers: [],
     ignored: [...ignored, ...oldFailures],
@@ -188,12 +189,19 @@ export function describeChange({ name, versions: { present: old }, next }: Plan)
   };
 }
 
-function makeStep(plan: Plan, { secrets, file, variables }: FileComparison): DeploymentStep {
+function makeStep(
+  { plan, isHalted }: SchedulePreview,
+  { secrets, file, variables }: FileComparison,
+  continued: readonly Deployment[],
+): DeploymentStep {
   const { name, current, versions: { present: old }, next: { present } } = plan;
   const { rollout, watchMs, canaryWatchMs } = plan.context.settings;
   const staged = secrets?.toStage.map((it) => it.name) ?? [];
   const oldHashes = new Set(old?.checks.map(hashCheck));
   const changed = present?.checks.filter((check) => !oldHashes.has(hashCheck(check))) ?? [];
+  // A halt that an unfinished deployment has caused ends with its version too.
+  const earlier = continued.find(({ id }) => id === plan.versions.stage?.deployment);
+  const isInherited = earlier !== undefined && !findStep(earlier, name)?.wasHalted;
   return {
     ...describeChange(plan),
     counter: current.entry?.counter ?? 0,
@@ -207,6 +215,7 @@ function makeStep(plan: Plan, { secrets, file, variables }: FileComparison): Dep
     restoredKey: file.wanted.find(({ draft }) => draft.name === name)?.restoredKey,
     changedChecks: changed.slice(0, CHANGED_CHECKS_MAX).map((check) => check.name),
     variables: variables.get(name)?.changes?.slice(0, CHANGED_VARIABLES_MAX),
+    ...isHalted && !isInherited && { wasHalted: true },
   };
 }
 

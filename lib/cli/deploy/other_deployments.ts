@@ -18,10 +18,10 @@ import { pause } from "../../base/platform/on_abort.ts";
 import type { Signer } from "../signed_submission.ts";
 import type { CommandContext, ContextWith } from "../commands/context.ts";
 import { failureText } from "./deploy_output.ts";
-import { abortDeployment, closeSecrets, closeStages, listStagedMembers } from "./ending.ts";
+import { closeDeployment } from "./closing.ts";
+import { abortDeployment, readStaged } from "./ending.ts";
 import { DeploymentSession, readOpenDeployments, untilAnswered } from "./session.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
-import { RECOVERY_MS } from "../../operations/deployments/next.ts";
 import { findVersion } from "../../model/secret_versions.ts";
 import type { SecretChange } from "../commands/secrets/secret_plan.ts";
 import { DeploymentJudge } from "./judge.ts";
@@ -118,10 +118,9 @@ export async function endUnfinished(
   // A retry must know the damage, but a corrected version must not wait for a recovery.
   const isAsked = withdrawn.length > 0;
   const recoveries = isAsked || session.deployment.rollbackEnd === undefined
-    ? await verifyRollback(session, reported, isAsked ? RECOVERY_MS : 0)
+    ? await verifyRollback(session, reported, { isUrgent: !isAsked })
     : reported;
-  const written = await closeStages(session);
-  await closeSecrets(session);
+  const written = await closeDeployment(session);
   const print = context.settings.output === "text" ? context.print : context.printError;
   for (const { failures, lasting } of recoveries.values()) {
     print(
@@ -149,14 +148,17 @@ export function hasLeftSecret(
 async function verifyRollback(
   session: DeploymentSession,
   reported: Recoveries,
-  timeoutMs: number,
+  { isUrgent }: { readonly isUrgent: boolean },
 ): Promise<Recoveries> {
   const judge = new DeploymentJudge(session);
+  const changed = (await readStaged(session)).flatMap(({ versions }) =>
+    versions.stage?.nodes ?? []
+  );
   const reach = {
     step: session.deployment.turn,
-    changed: await listStagedMembers(session),
-    timeoutMs,
-  };
+    changed,
+    wait: isUrgent ? "none" : "watch",
+  } as const;
   const unrecovered = await findUnrecovered({ session, judge }, reported, reach);
   const recoveries = withUnrecovered(reported, unrecovered);
   await recordRecovery(session, recoveries);

@@ -35,6 +35,7 @@ import { apiOf } from "../commands/daemon_replies.ts";
 import type { AdoptedFile } from "./moved_files.ts";
 import { joinRestoration } from "../../operations/schedules/restoration.ts";
 import { restoresOriginal } from "../../checks/repairs/traits.ts";
+import { type ChecksByMember, listTests } from "./canary.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 
 /** The change of a schedule's definition. */
@@ -62,6 +63,8 @@ export interface SchedulePreview
   readonly targetedBefore: ReadonlySet<string>;
   /** The results of the dry run, by member. */
   readonly results: ReadonlyMap<string, ResultsByCheck>;
+  /** As `listTests`. */
+  readonly tests: ChecksByMember;
   /** The error of each member that cannot write its audit log. Such a member counts as unreached. */
   readonly auditErrors: ReadonlyMap<string, string>;
 }
@@ -156,6 +159,7 @@ export function withLateMembers(
     silenced: mergeNames("silenced"),
     steps: merge((from) => from.steps, ({ node }) => node),
     results: new Map(merge((from) => from.results, ([node]) => node)),
+    tests: new Map(merge((from) => from.tests, ([node]) => node)),
   };
 }
 
@@ -318,7 +322,7 @@ function summarize(
   const info = draft && schedules.find(({ name }) => name === schedule);
   const passesHalt = hasNewDefinition(edit.plan);
   const state = info && findState(info, { needsRepairs: found.steps.some(isChange), passesHalt });
-  return {
+  const preview = {
     ...edit,
     ...found,
     ...!hasStages && draft?.timing.type === "every" && edit.plan.change.change !== "unchanged" &&
@@ -332,6 +336,7 @@ function summarize(
     isHalted: info?.haltedBy !== undefined,
     ...state && { state },
   };
+  return { ...preview, tests: listTests(preview, targeted) };
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 import { quote } from "../../base/quote.ts";
 import type { CommandContext } from "../commands/context.ts";
+import { describeUntested } from "./canary.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { listSecretGaps } from "./secret_gaps.ts";
@@ -18,6 +19,7 @@ export async function listMistakes(
     ...compared.mistakes,
     ...await listSecretGaps(context, compared, previews),
     ...previews.flatMap(listDoomed),
+    ...previews.flatMap(listUntested),
   ];
 }
 
@@ -27,4 +29,12 @@ function listDoomed({ plan, steps }: SchedulePreview): string[] {
     new Set(doomed.map(({ check }) => check)),
     (check) => `a new step cannot work: check ${quote(check)} of schedule ${plan.name}`,
   );
+}
+
+/** Without any tester, the deployment still sends the earlier schedules, and stops at this one. */
+function listUntested(preview: SchedulePreview): string[] {
+  const absent = [...preview.unreached, ...preview.silenced];
+  const testers = preview.targeted.filter((node) => !absent.includes(node));
+  const gap = testers.length > 0 && describeUntested(preview, { testers, absent });
+  return gap ? [gap] : [];
 }

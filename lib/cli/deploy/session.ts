@@ -10,6 +10,7 @@ import {
   type Deployment,
   DEPLOYMENT_LEASE_MS,
   DEPLOYMENTS,
+  type DeploymentStep,
 } from "../../operations/deployments/record.ts";
 import type {
   DeploymentView,
@@ -155,9 +156,14 @@ export class DeploymentSession implements AsyncDisposable {
     this.#deployment = deployment;
   }
 
-  /** Adds a stage to the record. */
-  async noteStage(index: number, nodes: readonly string[]): Promise<void> {
-    const { steps, state } = this.#deployment;
+  /** Adds a stage to the record, and with it further facts of its step. */
+  async noteStage(
+    index: number,
+    nodes: readonly string[],
+    more: Partial<DeploymentStep>,
+  ): Promise<void> {
+    const { steps: known, state } = this.#deployment;
+    const steps = known.with(index, { ...known[index]!, ...more });
     if (state !== "aborted") await this.write({ steps: withNextStage(steps, index, nodes) });
   }
 

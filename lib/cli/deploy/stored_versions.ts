@@ -40,13 +40,13 @@ export function findKey({ name, current }: Stored, definition: Definition): stri
  */
 export async function storeVersions(
   { context, signer, deployment }: DeploymentSession,
-  { plans, variables }: {
-    readonly plans: readonly Plan[];
+  { edits, variables }: {
+    readonly edits: readonly { readonly plan: Plan }[];
     readonly variables: ReadonlyMap<string, PlannedVariables>;
   },
   last: Deployment | undefined,
 ): Promise<void> {
-  for (const [index, { name, versions, next }] of plans.entries()) {
+  for (const [index, { plan: { name, versions, next } }] of edits.entries()) {
     const { oldKey, newKey } = deployment.steps[index]!;
     const lastKey = last?.state === "committed" ? findStep(last, name)?.newKey : undefined;
     const isSame = diffOverrides(versions.present?.overrides, next.present?.overrides).length === 0;

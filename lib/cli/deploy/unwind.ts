@@ -84,7 +84,11 @@ export async function unwind(
       } else await recordStop(running, order, facts, next);
       recoveries = whole ?? await awaitWithdrawal(running);
     }
-    const failures = await findUnrecovered(running, recoveries, { step: turn, changed });
+    const failures = await findUnrecovered(running, recoveries, {
+      step: turn,
+      changed,
+      wait: "watch",
+    });
     recoveries = withUnrecovered(recoveries, failures);
     const hasRecovered = recoveries.values().every(({ failures }) => failures.length === 0);
     // An inspection does not report a check that has failed from the start.

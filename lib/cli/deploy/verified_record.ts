@@ -21,9 +21,11 @@ import { apiOf } from "../commands/daemon_replies.ts";
  */
 export async function verifyRecord(
   context: CommandContext,
-  shown: Deployment,
+  given: Deployment,
   known?: Deployment,
 ): Promise<Deployment> {
+  // No note changes the steps, and a daemon of an older release omits their newer fields.
+  const shown = { ...given, steps: (known ?? given).steps };
   if (!verifiesStored(context) || (known && differsOnlyByNotes(shown, known))) return shown;
   const { id: key } = known ?? shown;
   const subject = `deployment ${shortenId(key)}`;
@@ -36,7 +38,8 @@ export async function verifyRecord(
   }
   await verifyStored(context, entry, { collection: DEPLOYMENTS, key, subject, decode });
   const signed = decode(entry.value);
-  return differsOnlyByNotes(shown, signed) ? shown : signed;
+  const whole = { ...given, steps: signed.steps };
+  return differsOnlyByNotes(whole, signed) ? whole : signed;
 }
 
 /** Notes can abort a running deployment, and say how its rollback has ended (`deployments/store.ts`). */

@@ -2,10 +2,16 @@
  * Finds out whether a rollback has helped, and writes the answer into the record.
  * @module
  */
+import { formatDuration } from "../../base/duration.ts";
+import { pause } from "../../base/platform/on_abort.ts";
 import { printable } from "../../base/printable.ts";
 import type { DeployFailure } from "../../operations/deployments/judge/situation.ts";
 import { RECOVERY_MS } from "../../operations/deployments/next.ts";
-import { type Recovery, summarizeRecoveries } from "../../operations/deployments/recovery.ts";
+import {
+  type Recovery,
+  ROLLBACK_WATCH_MS,
+  summarizeRecoveries,
+} from "../../operations/deployments/recovery.ts";
 import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
 import { pollUntil } from "../poll.ts";
 import { DeploymentFailed, type DeploymentJudge, RETRY_MS } from "./judge.ts";
@@ -17,33 +23,52 @@ export type Recoveries = ReadonlyMap<string, Recovery>;
 
 /**
  * The checks that passed in the baseline, and still fail although all members have rolled back. `changed` are the
- * members that the deployment had reached by `step`.
+ * members that the deployment had reached by `step`. With `wait: "recovery"`, the checks have `RECOVERY_MS` to
+ * pass. With `"watch"`, they must pass again once the restored services have run for `ROLLBACK_WATCH_MS`.
  */
 export async function findUnrecovered(
   { session, judge }: { readonly session: DeploymentSession; readonly judge: DeploymentJudge },
   recoveries: Recoveries,
-  { step, changed, timeoutMs = RECOVERY_MS }: {
+  { step, changed, wait }: {
     readonly step: number;
     readonly changed: readonly string[];
-    readonly timeoutMs?: number;
+    readonly wait: "none" | "recovery" | "watch";
   },
 ): Promise<readonly DeployFailure[]> {
   const hasFailed = recoveries.values().some(({ failures }) => failures.length > 0);
   if (recoveries.size === 0 || hasFailed) return [];
   for (const node of changed) judge.changed.set(node, step);
   const { context, context: { clock } } = session;
+  const watchEndMs = clock.nowMs() + ROLLBACK_WATCH_MS;
   let explainAtMs = clock.nowMs() + EXPLAIN_MS;
+  let hasRestarted = false;
   const read = async () => {
-    const failures = await inspect(judge, step);
-    if (failures.length === 0 || clock.nowMs() < explainAtMs) return failures;
-    explainAtMs = Infinity;
-    const { node, schedule, check } = failures[0]!;
-    const wait = `  waiting for ${node}: ${schedule}/${check} still fails`;
-    context.printError(`${printable(wait)}\n`);
-    return failures;
+    try {
+      const { members } = await judge.inspect({ step, nodes: [], ends: "rollback" });
+      hasRestarted = members.some(({ report }) => report?.schedules.some((it) => it.hasRestarted));
+      return [];
+    } catch (error) {
+      if (!(error instanceof DeploymentFailed)) throw error;
+      if (clock.nowMs() < explainAtMs) return error.failures;
+      explainAtMs = Infinity;
+      const { node, schedule, check } = error.failures[0]!;
+      context.printError(
+        `  ${printable(`waiting for ${node}: ${schedule}/${check} still fails`)}\n`,
+      );
+      return error.failures;
+    }
   };
   const isDone = (failures: readonly DeployFailure[]) => failures.length === 0;
-  return await pollUntil(context, { read, isDone, timeoutMs, intervalMs: RETRY_MS });
+  const poll = { read, isDone, timeoutMs: wait === "none" ? 0 : RECOVERY_MS, intervalMs: RETRY_MS };
+  const failures = await pollUntil(context, poll);
+  const isWatched = wait === "watch" && hasRestarted &&
+    session.deployment.steps.some((it) =>
+      recoveries.has(it.schedule) && (it.stageDelayMs ?? it.canaryWatchMs) !== 0
+    );
+  if (failures.length > 0 || !isWatched) return failures;
+  session.announce(`  verifying the rollback for ${formatDuration(ROLLBACK_WATCH_MS)}`);
+  await pause(Math.max(0, watchEndMs - clock.nowMs()), context.timers, context.interrupted);
+  return await pollUntil(context, poll);
 }
 
 /** Adds each failure to its schedule, or to the first one if its own was not rolled back. */
@@ -80,14 +105,4 @@ export function toFailureRecords(
   return failures.map(({ node, schedule = own, check, reason }) => (
     { node, ...schedule !== own && { schedule }, ...check !== undefined && { check }, reason }
   ));
-}
-
-async function inspect(judge: DeploymentJudge, step: number): Promise<readonly DeployFailure[]> {
-  try {
-    await judge.inspect({ step, nodes: [], ends: "rollback" });
-    return [];
-  } catch (error) {
-    if (!(error instanceof DeploymentFailed)) throw error;
-    return error.failures;
-  }
 }

@@ -78,6 +78,10 @@ const DEPLOYMENT_STEP = row({
   canaryWatchMs: trailing(count()),
   /** The first of the variables that it changes, for people. */
   variables: trailing(VARIABLE_CHANGES),
+  /** Set if `-max-failures` had halted the schedule before this deployment and those that it continues. */
+  wasHalted: trailing(boolean),
+  /** Set if its version replaces one that has broken a member, or has halted the repairs. */
+  replacesFailure: trailing(boolean),
 });
 
 /** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */

@@ -18,6 +18,8 @@ import type { DeploymentRemarkRecord } from "../../model/views/records/deploymen
 import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
 import { admin, open, type Visibility } from "../../model/visibility.ts";
 
+/** How long the services that a rollback has restarted must run before it counts as recovered. */
+export const ROLLBACK_WATCH_MS = 15_000;
 /** A record has this many remarks of each kind, and names this many members in each. */
 const NOTED_MAX = 10;
 const REASON_BYTES = 500;

@@ -47,13 +47,28 @@ export interface WithdrawalFacts {
   readonly passing: readonly string[];
 }
 
+/**
+ * The rows of `widen`. The first four withdraw the version from some members:
+ * - `later steps`: a keeper needs no later version that fails only there.
+ * - `all but keepers`: the other members that have the keepers' version, or fail.
+ * - `return`: all that this deployment has changed in the suspected steps, to the versions from its start.
+ * - `earlier return`: the same in the earlier steps, since the failure has outlasted that.
+ * - `all`: nothing is worth keeping, so all members return to the committed versions.
+ * - `earlier steps`: the failure has outlasted a whole rollback.
+ */
+export type WithdrawalRow = PartialRow | "all" | "earlier steps";
+type PartialRow = "later steps" | "all but keepers" | "return" | "earlier return";
+
 /** `some`: the whole new `partialAbort`. `all`: from this step on, all members return to the committed versions. */
 export type Withdrawal =
   | { readonly type: "some" } & PartialAbort
   | { readonly type: "all"; readonly from: number };
 
 /** The first row that withdraws something more; undefined if the deployment ends as it is. */
-export function widen(deployment: Deployment, facts: WithdrawalFacts): Withdrawal | undefined {
+export function widen(
+  deployment: Deployment,
+  facts: WithdrawalFacts,
+): Withdrawal & { readonly row: WithdrawalRow } | undefined {
   const { stages, from, failures } = facts;
   const keepers = listKeepers(deployment, facts);
   const keptStep = keepers.length > 0 ? facts.keepers!.step : -1;
@@ -64,7 +79,8 @@ export function widen(deployment: Deployment, facts: WithdrawalFacts): Withdrawa
       !steps.includes(keptStep) &&
       steps.some((at) => hasStage(stages[at]!) && !isRolledBack(deployment, at));
     const first = [from, earlier].find((first) => isWider(listSteps(deployment, first)));
-    return first === undefined ? undefined : { type: "all", from: first };
+    if (first === undefined) return undefined;
+    return { row: first === from ? "all" : "earlier steps", type: "all", from: first };
   }
 
   const failing = failures.map(({ node }) => node);
@@ -82,26 +98,22 @@ export function widen(deployment: Deployment, facts: WithdrawalFacts): Withdrawa
     hasFix ? refutesFix(deployment, stages, it) : refutesReturn(deployment, stages, it)
   );
   const returns = keepers.length > 0 ? isRefuted : hasFix || mayReturn;
-  const rows: [applies: boolean, steps: readonly number[], nodes: readonly string[]][] = [
-    // A keeper needs no later version that fails only there.
-    [
-      failsLater && !spare(listChanged(0)).some((it) => failing.includes(it)),
-      later,
-      listChanged(0),
-    ],
-    // The other members that have the keepers' version, or fail.
-    [keepers.length > 0, suspects, spare([...listChanged(keptStep), ...failing])],
-    // All that this deployment has changed in the suspected steps, and then in the earlier ones.
-    [returns, suspects, spare([...listChanged(0), ...failing])],
-    [returns, listSteps(deployment, earlier), spare(listChanged(0))],
-  ];
-  for (const [applies, steps, nodes] of rows) {
-    const wider = applies ? addPairs(deployment, facts, { steps, nodes }) : undefined;
+  const others = spare(listChanged(0));
+  const rows: Record<PartialRow, false | { steps: number[]; nodes: string[] }> = {
+    "later steps": failsLater && !others.some((it) => failing.includes(it)) &&
+      { steps: later, nodes: listChanged(0) },
+    "all but keepers": keepers.length > 0 &&
+      { steps: suspects, nodes: spare([...listChanged(keptStep), ...failing]) },
+    "return": returns && { steps: suspects, nodes: [...others, ...spare(failing)] },
+    "earlier return": returns && { steps: listSteps(deployment, earlier), nodes: others },
+  };
+  for (const row of Object.keys(rows) as PartialRow[]) {
+    const wider = rows[row] ? addPairs(deployment, facts, rows[row]) : undefined;
     const hitsKeeper = wider?.nodes.some((node) => keepers.includes(node)) &&
       wider.schedules.some((name) => findStepIndex(deployment, name) <= keptStep);
-    if (wider && !hitsKeeper) return { type: "some", ...wider };
+    if (wider && !hitsKeeper) return { row, type: "some", ...wider };
   }
-  return (hasFix || mayReturn) && !isRefuted ? undefined : { type: "all", from };
+  return (hasFix || mayReturn) && !isRefuted ? undefined : { row: "all", type: "all", from };
 }
 
 /** By step: the members that keep a version because they fail without it, unless a whole rollback follows. */

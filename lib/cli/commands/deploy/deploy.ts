@@ -29,10 +29,11 @@ import { planRecord } from "../../deploy/plan_output.ts";
 import { pause } from "../../../base/platform/on_abort.ts";
 import { checkIgnored } from "../../deploy/new_record.ts";
 import { awaitOtherClients, endUnfinished, hasLeftSecret } from "../../deploy/other_deployments.ts";
-import { closeSecrets } from "../../deploy/ending.ts";
+import { closeDeployment } from "../../deploy/closing.ts";
 import { verifyRecord } from "../../deploy/verified_record.ts";
 import { hasNewDefinition } from "../../deploy/planned_versions.ts";
 import {
+  DeploymentSession,
   EndedElsewhere,
   Overtaken,
   readOpenDeployments,
@@ -40,7 +41,9 @@ import {
   WrittenElsewhere,
 } from "../../deploy/session.ts";
 import { summarizeCommit } from "../../../operations/deployments/commit_end.ts";
-import { DeploymentCollision, DeployTransaction } from "../../deploy/transaction.ts";
+import { DeploymentCollision } from "../../deploy/opening.ts";
+import { runDeployment } from "../../deploy/story.ts";
+import { DeployTransaction } from "../../deploy/transaction.ts";
 import { agreeOnPlan } from "../../deploy/approval.ts";
 import { deriveContext } from "../derived_context.ts";
 import { awaitDeployed } from "../schedules/first_results.ts";
@@ -196,7 +199,9 @@ async function endLeftovers(
   for (const view of await readOpenDeployments(context, { all: true })) {
     const { deployment, isLive, entries } = view;
     if (hasLeftSecret(view, facts.secrets)) {
-      await closeSecrets({ context, signer, deployment: await verifyRecord(context, deployment) });
+      const verified = await verifyRecord(context, deployment);
+      await using session = new DeploymentSession(context, signer, verified);
+      await closeDeployment(session);
       hasPromoted = true;
     }
     const staged = entries.filter(({ hasStage }) => hasStage).map(({ schedule }) => schedule);
@@ -230,7 +235,7 @@ async function carryOut(
   deployment: DeployTransaction,
 ): Promise<DeployRecord["result"]> {
   try {
-    return await deployment.run();
+    return await runDeployment(deployment);
   } catch (error) {
     if (error instanceof Overtaken || error instanceof EndedElsewhere) {
       context.printError(`gcheck: ${printable(error.message)}\n`);

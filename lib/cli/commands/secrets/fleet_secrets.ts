@@ -143,16 +143,15 @@ export class FleetSecrets {
     return this.#send(this.#writes, (plan) => plan.send(listCompanions(plan, together, schedules)));
   }
 
-  /** Makes the staged values the current ones. */
-  promote(): Promise<void> {
-    const staged = this.#listStaged();
+  /** Makes these staged values the current ones. */
+  promote(names: readonly string[]): Promise<void> {
+    const staged = this.#listStaged(names);
     return this.#send(staged, (plan) => plan.promote!(listCompanions(plan, staged, [])));
   }
 
-  /** Drops the staged values; by default all. A schedule that still refers to one then blocks its repairs. */
-  drop(names?: readonly string[]): Promise<void> {
-    const dropped = this.#listStaged().filter(({ secret }) => names?.includes(secret.name) ?? true);
-    return this.#send(dropped, (plan) => plan.drop!());
+  /** Drops these staged values. A schedule that still refers to one then blocks its repairs. */
+  drop(names: readonly string[]): Promise<void> {
+    return this.#send(this.#listStaged(names), (plan) => plan.drop!());
   }
 
   /** Removes the secrets that `-prune` removes. */
@@ -160,8 +159,10 @@ export class FleetSecrets {
     return this.#send(this.#removals, (plan) => plan.send());
   }
 
-  #listStaged(): SecretPlan[] {
-    return this.#writes.filter((plan) => this.#done.get(plan)?.change === "staged");
+  #listStaged(names: readonly string[]): SecretPlan[] {
+    return this.#writes.filter((plan) =>
+      names.includes(plan.secret.name) && this.#done.get(plan)?.change === "staged"
+    );
   }
 
   async #send(

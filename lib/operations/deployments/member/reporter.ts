@@ -165,15 +165,16 @@ export class Reporter {
     if (isUnderWay(this.#host.schedules.findDrain(schedule))) this.#drained.add(schedule);
   }
 
-  /** The watch of a schedule that runs for this deployment: in a stage, or to repair its drift. */
+  /** The watch of a schedule that runs for this deployment: in a stage, in its rollback, or to repair its drift. */
   openWatch(schedule: Schedule): Watch | undefined {
     const { name, definition } = schedule;
     const { steps } = this.#deployment;
     const mayRepairDrift = this.#host.store.isLive(this.#id) &&
       this.#inspector.baselines.has(name) &&
       steps[findStepIndex(this.#deployment, name)]?.to === digestVersion(definition);
-    const isOwn = this.#inspector.isStaged(schedule) || mayRepairDrift;
-    if (schedule.isWithdrawn) return undefined;
+    const isOwn = schedule.isWithdrawn
+      ? this.#findChanges(name)?.rollback !== undefined
+      : this.#inspector.isStaged(schedule) || mayRepairDrift;
     return isOwn ? this.#watches.open(schedule, this.#deployment) : this.#findWatch(name);
   }
 

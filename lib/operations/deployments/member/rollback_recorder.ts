@@ -8,7 +8,7 @@ import { next } from "../next.ts";
 import type { DeployFailure, Participant } from "../judge/situation.ts";
 import { isRollingBack } from "../outcome.ts";
 import type { Deployment } from "../record.ts";
-import { type Recovery, summarizeRecoveries } from "../recovery.ts";
+import { type Recovery, ROLLBACK_WATCH_MS, summarizeRecoveries } from "../recovery.ts";
 import { findProgress, type ReportQuery } from "../report.ts";
 import { describeRollbackWait, readRecovery } from "../rollback_reports.ts";
 import type { GuardParts } from "./guard.ts";
@@ -41,10 +41,12 @@ export class RollbackRecorder {
 
   /** Resolves when the end is recorded, or the watch is no longer needed. */
   async watch(): Promise<void> {
-    let hasFailed = false;
+    let [isWatched, hasFailed] = [false, false];
     while (this.#isNeeded) {
       await sleep(this.#host, POLL_MS);
       if (!this.#isResponsible || !await this.#haveFinished()) continue;
+      if (!isWatched) await sleep(this.#host, ROLLBACK_WATCH_MS);
+      isWatched = true;
       const failures = await this.#inspect();
       if (failures === undefined || !this.#isResponsible) continue;
       if (failures.length === 0 || hasFailed) return await this.#record(failures);

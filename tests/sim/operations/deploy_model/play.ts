@@ -12,7 +12,7 @@ import { editSource, FIRST_SOURCE, includes, renderSource, type Source } from ".
 import { checkUnattended } from "./guarantees/client.ts";
 import { type Estate, FleetHost } from "./host.ts";
 import { findApply, isBad, isCutShort, listChanges } from "./queries.ts";
-import { isUnfinished } from "./record_checker.ts";
+import { hasEndedDeployment, isUnfinished } from "./record_checker.ts";
 import {
   type CancelledDeploy,
   type Disturbance,
@@ -86,6 +86,8 @@ export class Player implements Estate {
   #clients = 0;
   /** The number of deployments in earlier rounds. */
   #deployments = 0;
+  /** What the outage of the round has left before any deploy, as `#listOpen` words it. */
+  #openBefore: string[] = [];
   /** The host of the balancer, unless that runs beside the database. */
   #balancer: FleetHost | undefined;
 
@@ -121,6 +123,7 @@ export class Player implements Estate {
     // The failures of the outage are facts of this round.
     this.trace = { story: this.story, round, old, wanted, commands: [], facts: [] };
     if (round.outage) await this.#playOutage(round.outage);
+    this.#openBefore = round.outage ? await this.#listOpen() : [];
     this.trace.before = this.snapshot;
     if (round.followsApply) await this.#interruptApply();
     for (const [index, { end }] of round.followsCancelled?.entries() ?? []) {
@@ -216,9 +219,9 @@ export class Player implements Estate {
     return true;
   }
 
-  #awaitCommands(): Promise<boolean> {
+  async #awaitCommands(): Promise<boolean> {
     const { commands } = this.trace;
-    return this.#passUntil(async () => {
+    const haveEnded = await this.#passUntil(async () => {
       // Allowance "refused command": `apply` refuses to overwrite an entry that it has not read, and the
       // operator tries again.
       const index = commands.findIndex(({ line, end }) =>
@@ -230,6 +233,21 @@ export class Player implements Estate {
       }
       return commands.every(({ end }) => end);
     });
+    const last = commands.toSorted((a, b) => a.end?.atMs - b.end?.atMs).at(-1)!;
+    if (haveEnded && hasEndedDeployment(last)) {
+      last.remains = (await this.#listOpen()).filter((it) => !this.#openBefore.includes(it));
+    }
+    return haveEnded;
+  }
+
+  async #listOpen(): Promise<string[]> {
+    const { schedules } = JSON.parse(await this.ask("schedule list -o json"));
+    const { secrets } = JSON.parse(await this.ask("secret list -o json"));
+    return [
+      ...schedules.filter((it) => it.state === "halted").map((it) => `halt of ${it.name}`),
+      ...schedules.filter((it) => it.staged_nodes).map((it) => `stage of ${it.name}`),
+      ...secrets.filter((it) => it.staged_version).map((it) => `staged secret ${it.name}`),
+    ];
   }
 
   /** If a fault has stopped the last command between two stages, ends the fault and repeats the command. */

@@ -15,6 +15,17 @@ export function* checkRecords(trace: Trace): Generator<Violation> {
   for (const detail of listErrors(trace)) {
     yield { guarantee: 6, rule: "the record is wrong", detail };
   }
+  for (const { line, remains } of trace.commands.filter((it) => it.remains)) {
+    TALLY.note("6 an ending leaves nothing open");
+    if (remains!.length === 0) continue;
+    yield { guarantee: 6, rule: "an ending leaves something", detail: `${line}: ${remains}` };
+  }
+}
+
+/** Whether a command has committed or rolled back a deployment, be it its own or that of another client. */
+export function hasEndedDeployment({ line, record, end }: Command): boolean {
+  if (![0, 1, 3].includes(end!.code!) || line.startsWith("apply") || record?.stopped) return false;
+  return end!.code === 0 || line.startsWith("schedule rollback") || !!record?.deployment;
 }
 
 /** Whether a deployment has not ended. */

@@ -29,6 +29,7 @@ export const TALLY = new PromiseTally([
   "6 the members end a failure without a client",
   "6 the members complete a commit",
   "6 the record agrees with the command",
+  "6 an ending leaves nothing open",
   "6 a bad ending names a command",
   "6 a client says what it waits for",
 ]);

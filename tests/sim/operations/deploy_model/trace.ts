@@ -47,6 +47,8 @@ export interface Command {
   commitMs?: number;
   /** By `SCHEDULE NODE`: when it has announced the stage of that member. */
   turns?: Record<string, number>;
+  /** If it has ended a deployment: the halts, stages and staged secrets that are left then. */
+  remains?: string[];
   /** Absent while it runs. A client that was killed has no exit code. */
   end?: Snapshot & { readonly code: number | undefined };
 }

@@ -55,7 +55,8 @@ Deno.test("a failure in a later stage takes all back, also a file that a member 
   const text = await run("deploy fleet.json -batch-size 1 -stage-delay 1s", 1);
   assertStringIncludes(
     text,
-    "  restored /srv/shop/a, /srv/shop/c\n  removed /srv/shop/c\nschedule shop rolled back\n",
+    "  restored /srv/shop/a, /srv/shop/c\n  removed /srv/shop/c\n" +
+      "  verifying the rollback for 15s\nschedule shop rolled back\n",
   );
   assertEquals(states(lab), ["one one/one one", "one one own/one one own", "one one/one one"]);
 });

@@ -108,7 +108,7 @@ Deno.test("a failure that the repair of a rollback ends is not reported", async 
   files["app.json"] = role("new");
   assertMatch(
     await run("deploy app.json", 1),
-    /rolling back schedule app\n {2}n0: partly reverted .*\nnot rolled back on n0: check new.*\nschedule app rolled back/,
+    /rolling back schedule app\n {2}n0: partly reverted .*\n.*\nnot rolled back on n0: check new.*\nschedule app rolled back/,
   );
 });
 

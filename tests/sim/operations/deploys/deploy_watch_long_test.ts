@@ -80,6 +80,23 @@ Deno.test("a single earlier restart exempts nothing, and the crash comes with it
   );
 });
 
+Deno.test("the restored release is watched, also if its supervisor starts it again", async () => {
+  using shop = await startShop(1);
+  const [host] = shop.hosts;
+  assertMatch(await shop.deploy(scripted("late"), 1), /verifying the rollback for 15s/);
+  assertNotMatch(await shop.run("deployments"), /not recovered/);
+
+  const { serve } = host.linux.programs;
+  host.linux.programs.serve = (call) => {
+    if (host.started.at(-1) === "late" && host.linux.read("/srv/release") === "one") {
+      shop.later(8_000, () => host.end());
+    }
+    return serve(call);
+  };
+  assertMatch(await shop.deploy(scripted("late"), 1), /not recovered.* a crash after the change/);
+  assertMatch(await shop.run("deployments"), /not recovered/);
+});
+
 Deno.test("a service that starts for the first time is watched", async () => {
   using shop = await startShop(2);
   for (const { linux } of shop.hosts) await linux.run("systemctl stop shop");

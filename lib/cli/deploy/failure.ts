@@ -1,65 +1,87 @@
 /**
- * Ends a failed deployment after its rollback, whether all members have rolled back or only some.
+ * Ends a failed deployment: rolls it back on all members or on some, records how that has gone, and closes it.
  * @module
  */
+import { UsageError } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
+import { describeCause } from "../../operations/deployments/cause.ts";
 import { listLeftovers } from "../../operations/deployments/failed_tries.ts";
-import { isStopped, listRolledBack, promotesSecret } from "../../operations/deployments/record.ts";
+import { isStopped, listRolledBack } from "../../operations/deployments/record.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { sortNames } from "../../model/views/name_list.ts";
+import { Forbidden } from "../commands/daemon_replies.ts";
 import { warn } from "../safety_checks.ts";
 import { listUnrestorable } from "./adoption.ts";
+import { closeDeployment } from "./closing.ts";
 import { printFailures, printProgress } from "./deploy_output.ts";
-import { closeStages } from "./ending.ts";
-import type { FileComparison } from "./file_comparison.ts";
-import { endOwnHalt } from "./halts.ts";
+import { awaitFinalRuns } from "./ending.ts";
+import { closeHalt } from "./halts.ts";
+import { DeploymentFailed, DeploymentUnverified } from "./judge.ts";
+import { recordRefusal } from "./opening.ts";
 import { listNames } from "./plan_output.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import type { RunningDeployment, ScheduleStep } from "./schedule_step.ts";
-import type { UnwoundDeployment } from "./unwind.ts";
+import { EndedElsewhere, Overtaken } from "./session.ts";
+import type { DeployTransaction } from "./transaction.ts";
+import { DeploymentUntested } from "./turns.ts";
+import { type AbortOrder, unwind, type UnwoundDeployment } from "./unwind.ts";
 import { recordRecovery } from "./verified_rollback.ts";
 
-/** What the end needs of its transaction. */
-export interface FailedTransaction extends RunningDeployment, Pick<FileComparison, "secrets"> {
-  /** Gives the final versions of these steps to all members. */
-  store(steps: readonly ScheduleStep[]): Promise<void>;
+/** Handles an error from before the commit. Raises it again if the command can be repeated to continue. */
+export async function rollBack(
+  transaction: DeployTransaction,
+  running: RunningDeployment,
+  error: unknown,
+): Promise<"failed" | "incomplete"> {
+  const { session, judge, steps } = running;
+  const { context, turn } = transaction;
+  let order: AbortOrder;
+  if (error instanceof DeploymentFailed) {
+    transaction.report(error);
+    const failing = new Set(error.failures.map(({ node }) => node));
+    transaction.noteUnfixed(judge.unfixed.filter(({ node }) => !failing.has(node)));
+    order = { ...error, cause: describeCause(error.failures) };
+  } else if (error instanceof DeploymentUntested) order = { from: turn, cause: error.message };
+  else if (error instanceof EndedElsewhere || (error instanceof Overtaken && !error.isPaused)) {
+    context.printError(`gcheck: ${printable(error.message)}\n`);
+    if (session.deployment.state === "continued") return "failed";
+    order = { from: turn, cause: error.message };
+  } else {
+    const isIdle = session.deployment.state === "running" && !steps.some((it) => it.hasStarted);
+    if (isIdle && [UsageError, Forbidden, Overtaken].some((kind) => error instanceof kind)) {
+      // The record may be refused for the same reason, which is the one to report.
+      await recordRefusal(session, (error as Error).message)
+        .then(() => closeDeployment(session, transaction)).catch(() => {});
+    }
+    throw error;
+  }
+  await noteOutcomes(running, await unwind({ ...running, turn }, order));
+  await closeDeployment(session, transaction);
+  await awaitFinalRuns(session, steps);
+  const isUnproven = error instanceof DeploymentUnverified || error instanceof DeploymentUntested;
+  return isUnproven ? "incomplete" : "failed";
 }
 
-/**
- * Records the recovery, writes the withdrawal into the entries, closes the secrets, and ends or names the halts. It
- * sets the outcome of each step, from which the command's last lines follow. The secrets of a stopped deployment stay
- * staged, since its remaining stages use them.
- */
-export async function finish(
-  transaction: FailedTransaction,
+/** Records the recovery, and sets the outcome of each step, from which the command's last lines follow. */
+async function noteOutcomes(
+  running: RunningDeployment,
   { recoveries: reported, fixHolders }: UnwoundDeployment,
 ): Promise<void> {
-  const { session, steps, secrets } = transaction;
+  const { session, steps } = running;
   const stops = isStopped(session.deployment);
   const { rolledBack, turn } = session.deployment;
   const names = stops ? listRolledBack(session.deployment, turn) : rolledBack;
-  const failed = steps.filter(({ plan }) => names.includes(plan.name));
-  const recoveries = new Map<string, Recovery>();
-  for (const step of failed.filter(({ plan }) => hasNewDefinition(plan))) {
+  const recoveries = new Map(reported);
+  for (const [index, step] of steps.entries()) {
+    if (!names.includes(step.plan.name) || !hasNewDefinition(step.plan)) continue;
     const found = reported.get(step.plan.name);
-    const own = stops ? found : await completeRollback(step, found);
-    const recovery = own && withLeftovers(transaction, step, own);
+    const own = stops ? found : await completeRollback(running, step, found);
+    const recovery = own && withLeftovers(running, step, own);
     if (recovery) recoveries.set(step.plan.name, recovery);
     step.outcome = describeOutcome(step, recovery);
-    if (stops) noteVersions(transaction, step, fixHolders[steps.indexOf(step)]!);
+    if (stops) noteVersions(running, step, fixHolders[index]!);
   }
-  await recordRecovery(session, new Map([...reported, ...recoveries]));
-  await closeStages(session);
-  if (!stops) {
-    await transaction.store(
-      steps.filter((it) => !failed.includes(it) && it.entry.state === "unsent"),
-    );
-    const staged = session.deployment.secrets.map(({ name }) => name);
-    await secrets?.drop(staged.filter((name) => !promotesSecret(session.deployment, name)));
-    await secrets?.promote();
-  }
-  for (const { plan, preview } of failed) {
-    if (recoveries.has(plan.name)) await endOwnHalt(session, preview);
-  }
+  await recordRecovery(session, recoveries);
 }
 
 /** Says which members of a stopped deployment have which version of a step. */
@@ -92,10 +114,13 @@ function noteVersions(
 
 /** Covers what the members cannot roll back: a version that was stored without stages, and an adopted stage. Adds what `drop` has left. */
 async function completeRollback(
+  { session }: RunningDeployment,
   step: ScheduleStep,
   reported: Recovery | undefined,
 ): Promise<Recovery | undefined> {
   const isRestored = step.entry.state === "stored" && await step.entry.restore();
+  // `closeDeployment` touches only the schedules that have a stage.
+  if (isRestored && !step.preview.isHalted) await closeHalt(session, step.plan.name, "end halt");
   const recovery = isRestored ? { failures: [], lasting: [] } : reported;
   if (recovery === undefined) return undefined;
   const lasting = [
