@@ -14,7 +14,7 @@ import { matchesNames } from "../../model/node_patterns.ts";
 import { matchesTarget, type Target } from "../../model/target.ts";
 import { compareOutputs } from "../../model/views/compared_outputs.ts";
 import { type NodeResults, nodeResults } from "../../model/views/node_results.ts";
-import type { BatchInfo, BatchState } from "../../model/views/read_model.ts";
+import { type BatchInfo, type BatchState, CAUSES_MAX } from "../../model/views/read_model.ts";
 import { verdictCounts } from "../../model/views/verdict.ts";
 import { WireError } from "../../base/errors.ts";
 import type { Dissemination } from "../../gossip/batches/dissemination.ts";
@@ -29,7 +29,6 @@ import {
 import { countEffects } from "./batch_effects.ts";
 import type { OriginCounts } from "./origin_results.ts";
 import type { Request } from "./protocol.ts";
-import { CAUSES_MAX } from "./message_parts.ts";
 import { cutAction } from "../../model/action_line.ts";
 
 /** The output that a repair keeps in the list of batches, to say what it has done. */

@@ -11,11 +11,12 @@ import { decodeReport, reportPassed } from "../../model/report.ts";
 import { matchesNames } from "../../model/node_patterns.ts";
 import { namesAll, type Target } from "../../model/target.ts";
 import type { ReplyOf, ReplyTo, Request } from "./protocol.ts";
-import type {
-  BatchEnd,
-  BatchState,
-  NameConflict,
-  NodeProgress,
+import {
+  type BatchEnd,
+  type BatchState,
+  type NameConflict,
+  type NodeProgress,
+  RAN_ON_MAX_LENGTH,
 } from "../../model/views/read_model.ts";
 import { foldNames } from "../../model/views/name_list.ts";
 import { WireError } from "../../base/errors.ts";
@@ -25,7 +26,6 @@ import type { BatchStore } from "../journal/batch_store.ts";
 import type { Members, MembershipPeers } from "../network/membership_peers.ts";
 import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
 import type { Followers } from "./followed_lines.ts";
-import { RAN_ON_MAX_LENGTH } from "./message_parts.ts";
 import { MemberPhases, type MemberPhasesOptions } from "./member_phases.ts";
 import {
   boundCauses,

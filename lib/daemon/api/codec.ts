@@ -17,7 +17,6 @@ import {
   type Variants,
 } from "../../base/msgpack_codec.ts";
 import { CONFINED_PATHS } from "../../model/confined_paths.ts";
-import { NODE_NAME } from "./message_parts.ts";
 import {
   type GroupProof,
   type Handshake,
@@ -26,6 +25,7 @@ import {
   TOKEN_PATH_MAX_BYTES,
 } from "./protocol.ts";
 import { REPLIES, REQUESTS } from "./requests.ts";
+import { NODE_NAME } from "../../model/value_codecs.ts";
 
 /** Every release must keep the names and types of these fields, to be able to report a mismatch. */
 const HANDSHAKE = tagged<Handshake, "type">("type", {

@@ -5,7 +5,6 @@
 import { isTooOld } from "../../base/features.ts";
 import type { Caller } from "../../operations/security/tokens/caller.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
-import type { Receipt } from "../../gossip/replication/replicated_map.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
 import { type ErrorKind, StoreError, UsageError } from "../../base/errors.ts";
 import type { Peer, PeerView } from "../../gossip/batches/types.ts";
@@ -14,6 +13,7 @@ import { DEFINITIONS } from "../../operations/schedules/definition.ts";
 import type { MemberReceipt } from "./message_parts.ts";
 import type { ReplyOf, ReplyTo, Request } from "./protocol.ts";
 import { listRankedControls } from "../../operations/schedules/controls.ts";
+import type { Receipt } from "../../gossip/replication/methods.ts";
 
 /** Members that are asked for their receipts at once. */
 const PARALLEL_RECEIPTS = 128;

@@ -22,15 +22,17 @@ import {
 } from "../../base/msgpack_codec.ts";
 import { pause } from "../../base/platform/on_abort.ts";
 import type { Timers } from "../../base/platform/runtime.ts";
-import type { BatchInfo, BatchState, NodeProgress } from "../../model/views/read_model.ts";
 import {
   BATCH_COUNTS,
   BATCH_STATE,
+  type BatchInfo,
+  type BatchState,
   CAUSES,
-  PROGRESS,
+  type NodeProgress,
   RAN_ON,
   STATE_FIELDS,
-} from "./message_parts.ts";
+} from "../../model/views/read_model.ts";
+import { PROGRESS } from "./message_parts.ts";
 import type { ReplyTo } from "./protocol.ts";
 
 /** A page is full at this number of members, or of bytes of reports: it fits in one response. */

@@ -5,10 +5,11 @@
  */
 import type { Members, MembershipPeers } from "../network/membership_peers.ts";
 import type { FleetStatus, History, MemberStatus } from "../../model/views/fleet_model.ts";
-import { type MemberInfo, memberStateName } from "../../model/views/read_model.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
 import type { ReplyOf } from "./protocol.ts";
 import type { GatheredFiles } from "../../monitoring/collectors/replaced_files.ts";
 import { CHUNK_BYTES } from "../../model/artifact.ts";
+import { memberStateName } from "../../model/progress.ts";
 
 /** Members in one reply to `members`: with the longest names and tags it takes about a megabyte. */
 const MEMBERS_PER_REPLY = 1_000;

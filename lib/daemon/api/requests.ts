@@ -29,15 +29,7 @@ import {
   MEMBER_ANSWER,
   REPORT_QUERY,
 } from "../../operations/deployments/report.ts";
-import {
-  AVAILABILITY_ROW,
-  EVENT,
-  PASSING_MEMBERS,
-  PERIOD,
-  QUERY,
-  RUN_STATE,
-  TIME,
-} from "../../monitoring/collectors/codec.ts";
+import { AVAILABILITY_ROW, EVENT, PERIOD } from "../../monitoring/collectors/codec.ts";
 import { AMOUNT } from "../../model/amount.ts";
 import { CHECK, FIELD_NAME } from "../../model/check_codec.ts";
 import { FETCH_END, FETCH_PART_BYTES } from "../../model/fetch.ts";
@@ -47,23 +39,15 @@ import { ORDER } from "../../model/order.ts";
 import { PRECEDENCE } from "../../model/precedence.ts";
 import { NODE_PATTERNS, TARGET } from "../../model/target.ts";
 import {
-  BATCH_END,
-  BATCH_INFO,
-  BATCH_STATE,
   ERROR_CODE,
-  FREE_TEXT,
   LINES,
-  MEMBER_INFO,
   MEMBER_STATUS,
-  NODE_NAME,
   NOTICE,
   PROGRESS,
   RECEIPT,
   RECEIVER_TEST,
   ROLE,
   ROLLOUT,
-  SCHEDULE_INFO,
-  SECRET_INFO,
   SILENCE_INFO,
   TOKEN_INFO,
 } from "./message_parts.ts";
@@ -78,6 +62,11 @@ import {
   type TrustingMembers,
 } from "../../operations/security/key_survey.ts";
 import { admin, open, type Visibility } from "../../model/visibility.ts";
+import { FREE_TEXT, NODE_NAME, TIME } from "../../model/value_codecs.ts";
+import { BATCH_END, BATCH_INFO, BATCH_STATE, MEMBER_INFO } from "../../model/views/read_model.ts";
+import { SCHEDULE_INFO } from "../../model/views/schedule_model.ts";
+import { SECRET_INFO } from "../../model/views/secret_model.ts";
+import { PASSING_MEMBERS, QUERY, RUN_STATE } from "../../model/views/fleet_model.ts";
 
 /** The most names in `entriesOf`. A cluster cannot have that many schedules. */
 export const ENTRY_NAMES_MAX = 256;

@@ -21,7 +21,6 @@ import {
   LISTED_VERSIONS_MAX,
 } from "./differences.ts";
 import { ENTRY, type Entry, ENTRY_NAME, HASH_BYTES, type Version } from "./entry.ts";
-import type { Receipt } from "./replicated_map.ts";
 
 const MAPS_MAX = 64;
 
@@ -90,6 +89,14 @@ export const FETCH: Method<KeyOfMap, Entry | undefined> = {
   response: optional(ENTRY),
 };
 
+/** What a node has made of an entry. `replaced`: it holds a newer version. */
+export type Receipt = Decoded<typeof RECEIPT>;
+const RECEIPT = row({
+  state: oneOf(["held", "replaced", "refused", "missing"]),
+  /** Why it is refused. */
+  reason: optional(text({ max: REASON_MAX_BYTES })),
+});
+
 /** Asks what the receiver has made of an entry. */
 export const PUSH_RECEIPT: Method<KeyOfMap & Version, Receipt> = {
   name: "replica.receipt",
@@ -100,10 +107,7 @@ export const PUSH_RECEIPT: Method<KeyOfMap & Version, Receipt> = {
     counter: count(),
     hash: HASH,
   }),
-  response: row<Receipt>({
-    state: oneOf(["held", "replaced", "refused", "missing"]),
-    reason: optional(text({ max: REASON_MAX_BYTES })),
-  }),
+  response: RECEIPT,
 };
 
 /** An entry for the receiver, and for the members after it by name, up to `last`. */

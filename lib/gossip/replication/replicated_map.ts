@@ -22,6 +22,7 @@ import {
   nextContent,
   type Version,
 } from "./entry.ts";
+import type { Receipt } from "./methods.ts";
 
 /** Maximum keys of a map, unless it has one for each member. */
 export const KEYS_MAX = 3_000;
@@ -70,13 +71,6 @@ export interface MapRules {
    * with true, the node may now accept what it has refused, and begins the exchange again.
    */
   afterSync?(): Promise<boolean>;
-}
-
-/** What a node has made of an entry. `replaced`: it holds a newer version. */
-export interface Receipt {
-  readonly state: "held" | "replaced" | "refused" | "missing";
-  /** Why it is refused. */
-  readonly reason?: string;
 }
 
 /**

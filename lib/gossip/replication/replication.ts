@@ -23,14 +23,16 @@ import { TimerSet } from "../../base/platform/timer_set.ts";
 import { type Absence, CatchUp } from "./catch_up.ts";
 import { findBucket, listDifferences, LISTED_VERSIONS_MAX, sumBuckets } from "./differences.ts";
 import { type Entry, isNewer, type Version } from "./entry.ts";
-import { COMPARE, DIFFERENCES, FETCH, PUSH, PUSH_RECEIPT, VERSIONS } from "./methods.ts";
 import {
-  type EntryGuard,
-  KEYS_MAX,
-  type MapRules,
+  COMPARE,
+  DIFFERENCES,
+  FETCH,
+  PUSH,
+  PUSH_RECEIPT,
   type Receipt,
-  ReplicatedMap,
-} from "./replicated_map.ts";
+  VERSIONS,
+} from "./methods.ts";
+import { type EntryGuard, KEYS_MAX, type MapRules, ReplicatedMap } from "./replicated_map.ts";
 import { within } from "../../base/platform/on_abort.ts";
 
 /** The entries of a map are stored in the collection of records with this prefix and the map's name. */

@@ -3,111 +3,159 @@
  * @module
  */
 import { type CheckResult, isAtMostWarning, type Severity } from "../check.ts";
-import type { RepairLimits, Timing } from "../schedule_codec.ts";
-import type { ScheduleSettings } from "../schedule_settings.ts";
-import type { Same } from "../same.ts";
-import type { Author } from "../sender.ts";
+import { type RepairLimits, SCHEDULE_NAME, type Timing, TOKEN } from "../schedule_codec.ts";
+import { SETTINGS_FIELDS } from "../schedule_settings.ts";
+import { type Same, SAME_PATH_MAX_BYTES } from "../same.ts";
+import { AUTHOR } from "../sender.ts";
 import type { TargetedMember } from "../target.ts";
 import { embedReason } from "../private_span.ts";
+import {
+  boolean,
+  count,
+  type Decoded,
+  list,
+  oneOf,
+  optional,
+  record,
+  row,
+  text,
+  trailing,
+  type Values,
+} from "../../base/msgpack_codec.ts";
+import { admin, open, type Visibility } from "../visibility.ts";
+import {
+  CHECK_NAME_MAX_BYTES,
+  CHECK_TYPE_MAX_BYTES,
+  DESCRIPTION_MAX_BYTES,
+  PATH_MAX_BYTES,
+  TITLE_MAX_BYTES,
+} from "../../base/limits.ts";
+import { FREE_TEXT, NODE_NAME } from "../value_codecs.ts";
 
 export type { RepairLimits, Timing };
 
-/** One check of a schedule, in short. */
-export interface ScheduledCheck {
-  readonly name: string;
-  readonly type: string;
-  readonly title?: string;
-  readonly severity: Severity;
-  readonly hasAction: boolean;
-  /** Present if it is compared across members. */
-  readonly same?: Same;
-  readonly description?: string;
-  /** Set if its failures name parts, such as disks. */
-  readonly hasParts?: boolean | undefined;
-}
+/** The file that a schedule was last deployed from. */
+export type ScheduleOrigin = Decoded<typeof ORIGIN>;
+/** An origin in an entry and in replies. */
+export const ORIGIN = record({
+  /** As in the schedule's entry. */
+  removals: open(count()),
+  path: open(text({ max: PATH_MAX_BYTES })),
+  /** The `name` of its fleet file. */
+  fleet: open(optional(SCHEDULE_NAME)),
+  /** The names of the variables that it was given. */
+  variables: open(list(text({ max: PATH_MAX_BYTES }))),
+  /** Those that came from `-var`, if any. Their values are in the definition, unless an earlier release wrote it. */
+  overridden: open(optional(list(text({ max: PATH_MAX_BYTES })))),
+  /** `fleet` or `role`; absent in older records. */
+  kind: open(optional(text({ max: 16 }))),
+  /** Set for a fleet file that found the schedules of another one under its path: its first schedule at that time. */
+  lineage: open(optional(SCHEDULE_NAME)),
+});
 
 /** Pausing and resuming keep the version; `add` makes a new one. */
-export interface ScheduleVersion {
-  readonly counter: number;
+export type ScheduleVersion = Values<typeof VERSION_FIELDS>;
+/** A version is a map in a schedule's reply, and a row in the state of a run. */
+export const VERSION_FIELDS = {
+  counter: open(count()),
   /** Distinguishes concurrent versions that have the same counter. */
-  readonly hash: string;
-}
+  hash: admin(TOKEN, "digest"),
+};
+
+/** One check of a schedule, in short. */
+export type ScheduledCheck = Decoded<typeof SCHEDULED_CHECK>;
+const SCHEDULED_CHECK = row({
+  name: open(text({ min: 1, max: CHECK_NAME_MAX_BYTES })),
+  type: open(text({ min: 1, max: CHECK_TYPE_MAX_BYTES })),
+  title: open(optional(text({ max: TITLE_MAX_BYTES }))),
+  severity: open(oneOf<Severity>(["warning", "critical"])),
+  hasAction: open(boolean),
+  description: open(optional(text({ max: DESCRIPTION_MAX_BYTES }))),
+  /** Present if it is compared across members. */
+  same: optional(row<Same, Visibility>({
+    tag: open(optional(text({ max: CHECK_NAME_MAX_BYTES }))),
+    path: open(optional(text({ max: SAME_PATH_MAX_BYTES }))),
+  })),
+  /** Set if its failures name parts, such as disks. */
+  hasParts: open(trailing(boolean)),
+});
+
+const SCHEDULED_CHECKS = list(SCHEDULED_CHECK);
+
+/** The checks of a version, and the members that run them. */
+export type AssignedChecks = Decoded<typeof ASSIGNED_CHECKS>;
+const ASSIGNED_CHECKS = record({
+  nodes: open(list(NODE_NAME)),
+  checks: SCHEDULED_CHECKS,
+});
+
+/** The new version of a roll-out. */
+export type ScheduleStage = Decoded<typeof SCHEDULE_STAGE>;
+const SCHEDULE_STAGE = record({
+  nodes: open(list(NODE_NAME)),
+  checks: SCHEDULED_CHECKS,
+  /** The earlier fixes that some of its members keep until their turn. */
+  kept: optional(list(ASSIGNED_CHECKS)),
+});
+
+/** Why a deployment needs an operator, and the members that it concerns. */
+export type DeploymentWarning = Decoded<typeof DEPLOYMENT_WARNING>;
+const DEPLOYMENT_WARNING = record({
+  nodes: open(list(NODE_NAME)),
+  reason: admin(text({ max: 4 * PATH_MAX_BYTES }), "file_content"),
+});
 
 /** A schedule as one node knows it. `brakes.arbiters` lists the current voters. */
-export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
-  readonly name: string;
-  readonly version: ScheduleVersion;
+export type ScheduleInfo = Decoded<typeof SCHEDULE_INFO>;
+/** A schedule's settings and state, and the names of its checks. */
+export const SCHEDULE_INFO = record({
+  ...SETTINGS_FIELDS,
+  name: open(SCHEDULE_NAME),
+  version: record(VERSION_FIELDS),
   /** The node through which this version was added. */
-  readonly writer: string;
+  writer: open(NODE_NAME),
   /** The name of the trusted key that signed it. */
-  readonly signer?: string;
+  signer: open(optional(FREE_TEXT)),
   /** Absent in older entries. */
-  readonly author?: Author;
+  author: optional(AUTHOR),
   /** Who last paused, resumed or ran it. */
-  readonly controlAuthor?: Author;
-  readonly checks: readonly ScheduledCheck[];
+  controlAuthor: optional(AUTHOR),
+  checks: SCHEDULED_CHECKS,
   /** A new version that only some members run so far. */
-  readonly stage?: ScheduleStage;
-  readonly deployWarning?: DeploymentWarning;
-  readonly origin?: ScheduleOrigin;
-  /** Whether a rollback has restored this version. */
-  readonly isRollback?: boolean;
-  readonly paused: boolean;
+  stage: optional(SCHEDULE_STAGE),
+  origin: optional(ORIGIN),
+  deployWarning: optional(DEPLOYMENT_WARNING),
+  paused: open(boolean),
   /** The members whose failed repairs have halted all repairs; absent if they are not halted. */
-  readonly haltedBy?: readonly string[];
+  haltedBy: open(optional(list(NODE_NAME))),
   /** Whether an operator chose the voters, so that they are not replaced automatically. */
-  readonly arbitersNamed?: boolean;
+  arbitersNamed: open(optional(boolean)),
   /** The voters that are down or have lost their state. Absent if there are none. */
-  readonly missingArbiters?: readonly string[];
+  missingArbiters: open(optional(list(NODE_NAME))),
   /**
    * In Unix milliseconds, by this node's clock. Absent if the schedule is paused. Also absent if it does not
    * target this node, except for a job.
    */
-  readonly nextRunAtMs?: number;
+  nextRunAtMs: open(optional(count())),
   /** Whether this node has booted and not run it since. */
-  readonly awaitsRun?: boolean;
-}
+  awaitsRun: open(optional(boolean)),
+  /** Whether a rollback has restored this version. */
+  isRollback: open(optional(boolean)),
+  /** Whether the cluster has no receiver at all. The fields `unmatched…` are absent then. */
+  lacksReceiver: open(optional(boolean)),
+  /** Whether no receiver matches any part of the schedule. The next two fields are absent then. */
+  unmatched: open(optional(boolean)),
+  /** The checks that no receiver matches on any member. */
+  unmatchedChecks: open(optional(list(FREE_TEXT))),
+  /** The members on which no receiver matches some check that is matched elsewhere. */
+  unmatchedNodes: open(optional(list(NODE_NAME))),
+});
 
 /** The parts of a schedule that no receiver matches. The API adds these fields. */
-export interface UnmatchedAlerts {
-  /** Whether the cluster has no receiver at all. The other fields are absent then. */
-  readonly lacksReceiver?: boolean;
-  /** Whether no receiver matches any part of the schedule. The other fields are absent then. */
-  readonly unmatched?: boolean;
-  /** The checks that no receiver matches on any member. */
-  readonly unmatchedChecks?: readonly string[];
-  /** The members on which no receiver matches some check that is matched elsewhere. */
-  readonly unmatchedNodes?: readonly string[];
-}
-
-/** The checks of a version, and the members that run them. */
-export interface AssignedChecks {
-  readonly nodes: readonly string[];
-  readonly checks: readonly ScheduledCheck[];
-}
-
-/** The new version of a roll-out. */
-export interface ScheduleStage extends AssignedChecks {
-  /** The earlier fixes that some of its members keep until their turn. */
-  readonly kept?: readonly AssignedChecks[] | undefined;
-}
-
-/** The file that a schedule was last deployed from. */
-export interface ScheduleOrigin {
-  /** As in the schedule's entry. */
-  readonly removals: number;
-  readonly path: string;
-  /** The `name` of its fleet file. */
-  readonly fleet?: string | undefined;
-  /** The names of the variables that it was given. */
-  readonly variables: readonly string[];
-  /** Those that came from `-var`, if any. Their values are in the definition, unless an earlier release wrote it. */
-  readonly overridden?: readonly string[] | undefined;
-  /** `fleet` or `role`; absent in older records. */
-  readonly kind?: string | undefined;
-  /** Set for a fleet file that found the schedules of another one under its path: its first schedule at that time. */
-  readonly lineage?: string | undefined;
-}
+export type UnmatchedAlerts = Pick<
+  ScheduleInfo,
+  "lacksReceiver" | "unmatched" | "unmatchedChecks" | "unmatchedNodes"
+>;
 
 /** The outcome of a deployment, for a notification. */
 export interface DeploymentEnd {
@@ -123,12 +171,6 @@ export interface DeploymentEnd {
   readonly isRoutine: boolean;
   /** As in `CheckResult`. */
   readonly errorLine?: string | undefined;
-}
-
-/** Why a deployment needs an operator, and the members that it concerns. */
-export interface DeploymentWarning {
-  readonly nodes: readonly string[];
-  readonly reason: string;
 }
 
 const STAGED_MARK = "+";

@@ -4,20 +4,24 @@
  */
 import { TOO_OLD } from "../../base/features.ts";
 import { quoteWord } from "../../base/quote.ts";
-import type { Author } from "../sender.ts";
-import type { Target } from "../target.ts";
+import { AUTHOR } from "../sender.ts";
+import { TARGET, type Target } from "../target.ts";
 import { describeNames } from "./name_list.ts";
 import { timeText } from "./text/times.ts";
 import { DOWN } from "./view/labels.ts";
-
-/** How long a member keeps a value after it has dropped out of the target. */
-export const OUTSIDE_MS: number = 24 * 3_600_000;
-
-/** How long a member keeps the value that a new one has replaced. */
-export const PREVIOUS_MS: number = 24 * 3_600_000;
-
-/** The width at which a line of the status cuts its names. */
-const NAMES_MAX_COLUMNS = 1_000;
+import {
+  boolean,
+  count,
+  type Decoded,
+  list,
+  oneOf,
+  optional,
+  record,
+  text,
+} from "../../base/msgpack_codec.ts";
+import { open } from "../visibility.ts";
+import { NAME_MAX_BYTES, REASON_MAX_BYTES } from "../../base/limits.ts";
+import { FREE_TEXT, NODE_NAME } from "../value_codecs.ts";
 
 /** The states of a secret on a member; `SecretMemberRecord` explains them. */
 export const SECRET_STATES = [
@@ -34,47 +38,59 @@ export const SECRET_STATES = [
 ] as const;
 
 /** A member that is in the target of a secret, or still has its value. */
-export interface SecretMember {
-  readonly node: string;
-  readonly state: typeof SECRET_STATES[number];
+export type SecretMember = Decoded<typeof SECRET_MEMBER>;
+const SECRET_MEMBER = record({
+  node: open(NODE_NAME),
+  state: open(oneOf(SECRET_STATES)),
   /** The version of the value that it has. */
-  readonly version?: number | undefined;
-  readonly reason?: string | undefined;
+  version: open(optional(count())),
+  reason: open(optional(text({ max: REASON_MAX_BYTES }))),
   /** For `outside`: when it will delete the value, in Unix milliseconds. */
-  readonly untilMs?: number | undefined;
+  untilMs: open(optional(count(8.64e15))),
   /**
    * When the member last received or lost a version, by its own clock. Absent if that was before its daemon
    * started.
    */
-  readonly changedAtMs?: number | undefined;
+  changedAtMs: open(optional(count(8.64e15))),
   /** As in `MemberInfo`. */
-  readonly isLongDown?: boolean | undefined;
-}
+  isLongDown: open(optional(boolean)),
+});
 
 /** A secret, without its value. */
-export interface SecretInfo {
-  readonly name: string;
+export type SecretInfo = Decoded<typeof SECRET_INFO>;
+/** A secret, and its state on each member. */
+export const SECRET_INFO = record({
+  name: open(text({ min: 1, max: NAME_MAX_BYTES })),
   /** The version of the current value. */
-  readonly version: number;
+  version: open(count()),
   /** The version of a value that `deploy` is rolling out. */
-  readonly stagedVersion?: number | undefined;
+  stagedVersion: open(optional(count())),
   /** Whether a member has the value that a rollback would restore. */
-  readonly hasPrevious?: boolean | undefined;
+  hasPrevious: open(optional(boolean)),
   /** The node through which a concurrent value was set. The current value has replaced that value. */
-  readonly lostOrigin?: string | undefined;
+  lostOrigin: open(optional(NODE_NAME)),
   /** Absent if the secret is removed. */
-  readonly target?: Target | undefined;
+  target: optional(TARGET),
   /** The argument of the `gcheck apply` that has set it. */
-  readonly fleetFile?: string | undefined;
+  fleetFile: open(optional(FREE_TEXT)),
   /** The node through which it was set. */
-  readonly origin: string;
-  readonly isSigned: boolean;
+  origin: open(NODE_NAME),
+  isSigned: open(boolean),
   /** The name of the trusted key that signed it. */
-  readonly signer?: string | undefined;
-  readonly author?: Author | undefined;
+  signer: open(optional(FREE_TEXT)),
+  author: optional(AUTHOR),
   /** In the order of their names. */
-  readonly members: readonly SecretMember[];
-}
+  members: list(SECRET_MEMBER),
+});
+
+/** How long a member keeps a value after it has dropped out of the target. */
+export const OUTSIDE_MS: number = 24 * 3_600_000;
+
+/** How long a member keeps the value that a new one has replaced. */
+export const PREVIOUS_MS: number = 24 * 3_600_000;
+
+/** The width at which a line of the status cuts its names. */
+const NAMES_MAX_COLUMNS = 1_000;
 
 /** A target as the flags of a command. */
 export function formatTargetFlags({ where, nodes }: Target): string {

@@ -19,7 +19,7 @@ import {
 import type { FleetStatus } from "../../model/views/fleet_model.ts";
 import { sortNames } from "../../model/views/name_list.ts";
 import { SCHEDULE_NAME } from "../../model/schedule_codec.ts";
-import { BAR, TIME } from "./codec.ts";
+import { BAR } from "./codec.ts";
 import { type EventLog, HISTORY_MAX_EVENTS } from "./event_log.ts";
 import {
   computeBar,
@@ -30,6 +30,7 @@ import {
   UNKNOWN,
 } from "./own_availability.ts";
 import type { OwnChecks } from "./own_state.ts";
+import { TIME } from "../../model/value_codecs.ts";
 
 /** Asks for an availability bar for each schedule, and then for each of `checks` in the first schedule. */
 export interface BarsRequest extends Steps {

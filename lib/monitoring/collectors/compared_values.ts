@@ -5,14 +5,16 @@
 import type { Clock } from "../../base/platform/runtime.ts";
 import { comparedKey } from "../../model/views/fleet/compared_key.ts";
 import { hashValue } from "../../model/views/fleet/differences.ts";
-import type { ComparedValue, OwnState, RunState } from "../../model/views/fleet_model.ts";
+import {
+  type ComparedValue,
+  FORMER_VALUES_MAX,
+  type OwnState,
+  type RunState,
+} from "../../model/views/fleet_model.ts";
 import type { ScheduleInfo, ScheduleRan, ScheduleView } from "../../model/views/schedule_model.ts";
 
 /** The time that a run and its summary may take, beyond the interval of its schedule. */
 const RUN_MARGIN_MS = 30_000;
-
-/** Maximum earlier values of a check that a member remembers. */
-export const FORMER_VALUES_MAX = 3;
 
 /**
  * Computes the compared values after a run. A new value is _settling_, and raises no alert, for `alertAfter`

@@ -8,10 +8,15 @@ import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import { isSuccess } from "../../model/check.ts";
 import type { Timers } from "../../base/platform/runtime.ts";
 import { fingerprintOf } from "../../model/views/fleet/fingerprint.ts";
-import type { FleetStatus, MemberStatus, RunState } from "../../model/views/fleet_model.ts";
+import {
+  CHECK_STATE,
+  type FleetStatus,
+  type MemberStatus,
+  type RunState,
+} from "../../model/views/fleet_model.ts";
 import { findingsOf, isFinding } from "../../model/views/outcomes.ts";
 import type { ScheduleInfo } from "../../model/views/schedule_model.ts";
-import { CHECK_STATE, fitting } from "./codec.ts";
+import { fitting } from "./codec.ts";
 import { CHECKS, type ChecksPage, type ChecksRequest, PAGE_MAX_BYTES } from "./methods.ts";
 import { withoutValues } from "./summary.ts";
 import { NO_SUMMARY } from "./standing.ts";

@@ -7,11 +7,14 @@ import { weightOf } from "../../base/rendezvous.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { type CheckResult, isSuccess } from "../../model/check.ts";
 import { hashPart } from "../../model/views/fleet/accepted.ts";
-import { type CheckState, type FailedPart, UNNAMED_PART } from "../../model/views/fleet_model.ts";
+import {
+  type CheckState,
+  type FailedPart,
+  PARTS_MAX,
+  UNNAMED_PART,
+} from "../../model/views/fleet_model.ts";
 import { isCritical } from "../../model/views/outcomes.ts";
 
-/** Maximum parts that a check remembers. */
-export const PARTS_MAX = 200;
 /**
  * A part stays known for this many runs after its last failure, so that a flapping part is reported only
  * once.

@@ -12,8 +12,8 @@ import type { Host } from "../../base/platform/host.ts";
 import type { RunState } from "../../model/views/fleet_model.ts";
 import { isUp } from "../../model/views/read_model.ts";
 import { checkOf, type ScheduleInfo } from "../../model/views/schedule_model.ts";
-import { TIME } from "./codec.ts";
 import { fleetMembers, type FleetPeers } from "./members.ts";
+import { TIME } from "../../model/value_codecs.ts";
 
 /** What a member knows of its host. */
 export type HostFigures = Decoded<typeof FIGURES>;

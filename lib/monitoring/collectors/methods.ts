@@ -14,7 +14,9 @@ import {
   text,
 } from "../../base/msgpack_codec.ts";
 import { MEMBER, SCHEDULE_NAME } from "../../model/schedule_codec.ts";
-import { EVENT, QUERY, RUN_STATE, TIME } from "./codec.ts";
+import { EVENT } from "./codec.ts";
+import { TIME } from "../../model/value_codecs.ts";
+import { QUERY, RUN_STATE } from "../../model/views/fleet_model.ts";
 
 /** Maximum size of an encoded summary: 64 KiB, and a byte for each check of the largest schedules. */
 export const SUMMARY_MAX_BYTES: number = 576 * 1024;

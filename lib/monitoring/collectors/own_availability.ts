@@ -16,8 +16,12 @@ import {
 import { isSuccess, type Outcome } from "../../model/check.ts";
 import type { Records } from "../../base/platform/records.ts";
 import type { Bar } from "../../model/views/availability.ts";
-import type { CheckState, HistoryEvent, RunState } from "../../model/views/fleet_model.ts";
-import { CHECK_FILTER_MAX_BYTES } from "./codec.ts";
+import {
+  CHECK_FILTER_MAX_BYTES,
+  type CheckState,
+  type HistoryEvent,
+  type RunState,
+} from "../../model/views/fleet_model.ts";
 
 /** The indexes of the states in a step of a `Bar`. `NONE` is the time before a check existed. */
 export const [OK, WARNING, FAILING, UNKNOWN, NONE] = [0, 1, 2, 3, 4] as const;

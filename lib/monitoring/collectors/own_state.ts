@@ -14,6 +14,7 @@ import {
   type HistoryEvent,
   type OwnState,
   type Repair,
+  RUN_STATE,
   type RunState,
   type Series,
 } from "../../model/views/fleet_model.ts";
@@ -29,7 +30,7 @@ import {
 } from "../../model/views/schedule_model.ts";
 import { dueResult } from "../../model/views/fleet/due.ts";
 import { isRestore } from "../../model/views/outcomes.ts";
-import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
+import { cutResult, REPAIRS } from "./codec.ts";
 import { nextCompared } from "./compared_values.ts";
 import type { CrashLoops } from "./crash_loops.ts";
 import { nextParts } from "./failed_parts.ts";

@@ -7,8 +7,12 @@ import { encodeMessage, list, tryDecode } from "../../base/msgpack_codec.ts";
 import { isSuccess } from "../../model/check.ts";
 import type { Records } from "../../base/platform/records.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
-import { type Repair, REPAIR_NEWS_MS, type RepairNote } from "../../model/views/fleet_model.ts";
-import { REPAIR_NOTE } from "./codec.ts";
+import {
+  type Repair,
+  REPAIR_NEWS_MS,
+  REPAIR_NOTE,
+  type RepairNote,
+} from "../../model/views/fleet_model.ts";
 
 /** No schedule has this name. */
 const KEY = "/repaired";

@@ -2,16 +2,15 @@
  * Gathers the diffs of replaced files from the members that recorded them. No other node stores them.
  * @module
  */
-import { type Codec, count, list, optional, row } from "../../base/msgpack_codec.ts";
+import { count, type Decoded, list, optional, row } from "../../base/msgpack_codec.ts";
 import { askEach } from "../../gossip/transport/parallel_calls.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import { matchesNames } from "../../model/node_patterns.ts";
 import type { FileReplacement, ReplacedFile } from "../../model/replaced_file.ts";
 import { REPLACED_FILE } from "../../model/replaced_file_codec.ts";
-import type { HistoryQuery } from "../../model/views/fleet_model.ts";
+import { type HistoryQuery, QUERY } from "../../model/views/fleet_model.ts";
 import { sortNames } from "../../model/views/name_list.ts";
 import { isUp } from "../../model/views/read_model.ts";
-import { QUERY } from "./codec.ts";
 import { fleetMembers, type FleetPeers } from "./members.ts";
 
 /** A page ends after this many files, so that computing its diffs does not block the member. */
@@ -25,30 +24,27 @@ const GATHERED_LENGTH = 8 * 1024 * 1024;
 /** Each file counts this many characters for its other fields. */
 const FILE_LENGTH = 500;
 
-/** Selects a page of the files of a member. */
-interface FilesRequest {
-  readonly query: HistoryQuery;
-  /** Only files with a lower number. */
-  readonly before?: number | undefined;
-}
-
 /** Files, the newest first. */
-interface FilesPage {
-  readonly files: readonly ReplacedFile[];
-  /** `before` of the next page; absent on the last one. */
-  readonly next?: number | undefined;
-}
-
-const PAGE: Codec<FilesPage> = row<FilesPage>({
+type FilesPage = Decoded<typeof PAGE>;
+const PAGE = row({
   files: list(REPLACED_FILE, PAGE_FILES),
+  /** `before` of the next page; absent on the last one. */
   next: optional(count()),
+});
+
+/** Selects a page of the files of a member. */
+type FilesRequest = Decoded<typeof FILES_REQUEST>;
+const FILES_REQUEST = row({
+  query: QUERY,
+  /** Only files with a lower number. */
+  before: optional(count()),
 });
 
 /** Reads the diffs of the files that a member has replaced. */
 export const REPLACED_FILES: Method<FilesRequest, FilesPage> = {
   name: "fleet.replaced",
   needsTrust: "request",
-  request: row<FilesRequest>({ query: QUERY, before: optional(count()) }),
+  request: FILES_REQUEST,
   response: PAGE,
 };
 

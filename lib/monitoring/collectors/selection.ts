@@ -6,14 +6,10 @@ import { UsageError } from "../../base/errors.ts";
 import { nearWord } from "../../base/near_word.ts";
 import { judgeStanding } from "./standing.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
-import {
-  type FleetStatus,
-  isWatched,
-  type MemberStatus,
-  type Repair,
-} from "../../model/views/fleet_model.ts";
+import type { FleetStatus, MemberStatus, Repair } from "../../model/views/fleet_model.ts";
 import { runOfCheck } from "../../model/views/outcomes.ts";
 import { allChecks, type ScheduleInfo, scheduleOn } from "../../model/views/schedule_model.ts";
+import { isWatched } from "../../model/views/fleet/watched.ts";
 
 /** The error for a name that none of the schedules has. */
 export function unknownSchedule(name: string, schedules: readonly ScheduleInfo[]): UsageError {

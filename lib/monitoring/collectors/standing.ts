@@ -13,10 +13,10 @@ import type {
   Standing,
   SummaryStamp,
 } from "../../model/views/fleet_model.ts";
-import { memberStateName } from "../../model/views/read_model.ts";
 import { type ScheduleInfo, scheduleOn } from "../../model/views/schedule_model.ts";
 import type { FleetPeer } from "./members.ts";
 import { dropWithdrawn } from "./withdrawn.ts";
+import { memberStateName } from "../../model/progress.ts";
 
 /** The summary of a member of which nothing is known. */
 export const NO_SUMMARY: OwnState = {

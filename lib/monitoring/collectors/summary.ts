@@ -4,10 +4,17 @@
  */
 import { isSuccess } from "../../model/check.ts";
 import { carriedCodes } from "../../model/outcome_code.ts";
-import type { CheckState, OwnState, RunState } from "../../model/views/fleet_model.ts";
+import {
+  CHECK_STATE,
+  type CheckState,
+  type OwnState,
+  REPAIR,
+  REPAIR_NOTE,
+  type RunState,
+} from "../../model/views/fleet_model.ts";
 import { encodeCriticals, encodeOutcomes, isFinding } from "../../model/views/outcomes.ts";
 import { countsLines, type ScheduleInfo } from "../../model/views/schedule_model.ts";
-import { CHECK_STATE, fitting, RECEIVER, REPAIR, REPAIR_NOTE } from "./codec.ts";
+import { fitting, RECEIVER } from "./codec.ts";
 import { memoize } from "../../base/memoize.ts";
 
 /** Maximum size of the details of checks in one summary. */

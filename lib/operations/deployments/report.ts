@@ -16,7 +16,6 @@ import {
 } from "../../base/msgpack_codec.ts";
 import type { Method } from "../../gossip/transport/peer_calls.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
-import type { CheckRemark, SavedOriginals, StageRollback } from "./rollback/staged_changes.ts";
 import { DEPLOYMENT } from "./record.ts";
 
 /**
@@ -28,7 +27,12 @@ import { DEPLOYMENT } from "./record.ts";
 export type AbsenceReason = "upkeep" | "maintenance" | "gone" | "unsupported";
 
 const TEXT = text({ max: 64 * 1024 });
-const REMARKS = list(record<CheckRemark>({ check: optional(TEXT), reason: TEXT }));
+
+/** A remark on one check, or on the whole schedule. */
+export type CheckRemark = Decoded<typeof CHECK_REMARK>;
+const CHECK_REMARK = record({ check: optional(TEXT), reason: TEXT });
+
+const REMARKS = list(CHECK_REMARK);
 
 /** A check that does not pass, and that the baseline does not exempt. */
 export type NewFailure = Decoded<typeof NEW_FAILURE>;
@@ -60,6 +64,33 @@ const REGRESSIONS = list(NEW_FAILURE);
 
 /** How far a member is with its version of one schedule. */
 export type ScheduleProgress = Decoded<typeof SCHEDULE_PROGRESS>;
+
+/** The copies of the files that no schedule had managed before. */
+export type SavedOriginals = Decoded<typeof SAVED_ORIGINALS>;
+const SAVED_ORIGINALS = record({
+  folder: TEXT,
+  /** The path of the first of them. */
+  first: TEXT,
+  count: count(),
+});
+
+/** A member's rollback of a staged version. */
+export type StageRollback = Decoded<typeof STAGE_ROLLBACK>;
+const STAGE_ROLLBACK = record({
+  /** After `failed`, the member keeps the saved files and tries again. */
+  state: oneOf(["pending", "done", "failed"]),
+  /** The paths that have their old content or attributes again. */
+  restored: list(TEXT),
+  /** The paths that the staged version had added. */
+  removed: list(TEXT),
+  /** Warnings about the restored files that somebody had edited meanwhile, or that other schedules manage. */
+  edited: optional(list(TEXT)),
+  /** The changes that stay, such as a package or the effect of an action. */
+  lasting: REMARKS,
+  /** What could not be restored so far. */
+  failures: REMARKS,
+});
+
 const SCHEDULE_PROGRESS = record({
   schedule: SCHEDULE_NAME,
   /** The hash of the schedule's entry on the member. */
@@ -88,17 +119,10 @@ const SCHEDULE_PROGRESS = record({
   /** Whether it has made a change that a rollback leaves in place, such as a migration. */
   isIrreversible: optional(boolean),
   /** As in `StagedChanges`. */
-  originals: optional(record<SavedOriginals>({ folder: TEXT, first: TEXT, count: count() })),
+  originals: optional(SAVED_ORIGINALS),
   /** The failures that no further run can end, such as a repair that has failed or was refused. */
   failures: REGRESSIONS,
-  rollback: optional(record<StageRollback>({
-    state: oneOf(["pending", "done", "failed"]),
-    restored: list(TEXT),
-    removed: list(TEXT),
-    edited: optional(list(TEXT)),
-    lasting: REMARKS,
-    failures: REMARKS,
-  })),
+  rollback: optional(STAGE_ROLLBACK),
   /** The old failures that have ended with this version, as `SCHEDULE/CHECK`. */
   fixed: encodedAs("mended", optional(list(TEXT))),
   /** Whether the version that it had before this one was a fix too, to which it can return. */

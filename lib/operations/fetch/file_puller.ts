@@ -20,7 +20,7 @@ import type { Batch } from "../../model/batch.ts";
 import { FETCH_PART_BYTES, FETCH_WINDOW_BYTES, type FetchEnd } from "../../model/fetch.ts";
 import { pause } from "../../base/platform/on_abort.ts";
 import type { Clock, Random, Timers } from "../../base/platform/runtime.ts";
-import { isUp, memberStateName } from "../../model/views/read_model.ts";
+import { isUp } from "../../model/views/read_model.ts";
 import type { FileServer } from "./file_server.ts";
 import {
   END_TRANSFER,
@@ -32,6 +32,7 @@ import {
 import { freeBytes } from "../../base/free_bytes.ts";
 import type { BulkService } from "../../gossip/streams/bulk_streams.ts";
 import { PartStream, STREAM_PARTS } from "./part_stream.ts";
+import { memberStateName } from "../../model/progress.ts";
 
 /** Members that one fetch asks at once. */
 const MEMBERS_MAX = 32;

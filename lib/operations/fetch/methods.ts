@@ -7,28 +7,17 @@ import {
   bytes,
   type Codec,
   count,
+  type Decoded,
   optional,
   row,
   taggedRow,
 } from "../../base/msgpack_codec.ts";
 import type { Method } from "../../gossip/transport/peer_calls.ts";
-import { BATCH, type Batch } from "../../model/batch.ts";
+import { BATCH } from "../../model/batch.ts";
 import { FETCH_END, FETCH_PART_BYTES, type FetchEnd } from "../../model/fetch.ts";
 
 /** Length of the id of a transfer. */
 export const TRANSFER_ID_BYTES = 16;
-
-/** Asks for a range of a file. */
-export interface PartRequest {
-  /** Random, and known only to the origin and this member. */
-  readonly transfer: Uint8Array;
-  /** Starts the transfer; sent until the first part has come. */
-  readonly order?: Batch | undefined;
-  /** The origin has all bytes before this offset, so the member can drop them. */
-  readonly received: number;
-  readonly offset: number;
-  readonly length: number;
-}
 
 /** The answer to a `PartRequest`. */
 export type PartAnswer =
@@ -49,17 +38,24 @@ export type PartAnswer =
 
 const TRANSFER: Codec<Uint8Array> = bytes({ min: TRANSFER_ID_BYTES, max: TRANSFER_ID_BYTES });
 
+/** Asks for a range of a file. */
+export type PartRequest = Decoded<typeof PART_REQUEST>;
+const PART_REQUEST = row({
+  /** Random, and known only to the origin and this member. */
+  transfer: TRANSFER,
+  /** Starts the transfer; sent until the first part has come. */
+  order: optional(BATCH),
+  /** The origin has all bytes before this offset, so the member can drop them. */
+  received: count(),
+  offset: count(),
+  length: count(FETCH_PART_BYTES),
+});
+
 /** Reads a range of a file. */
 export const READ_PART: Method<PartRequest, PartAnswer> = {
   name: "file.read",
   needsTrust: "request",
-  request: row<PartRequest>({
-    transfer: TRANSFER,
-    order: optional(BATCH),
-    received: count(),
-    offset: count(),
-    length: count(FETCH_PART_BYTES),
-  }),
+  request: PART_REQUEST,
   response: taggedRow<PartAnswer, "type">("type", {
     wait: {},
     part: {

@@ -13,6 +13,7 @@ import { CHECK_NAME_MAX_BYTES, NAMED_MAX } from "../../base/limits.ts";
 import {
   boolean,
   count,
+  type Decoded,
   decodeMessage,
   encodeMessage,
   list,
@@ -55,41 +56,17 @@ export interface RunningRepair extends ResumedCheck {
 }
 
 /** The repairs of one check. On the disk, its times are stored as ages. */
-interface History {
-  readonly schedule: string;
-  readonly check: string;
-  readonly epoch: string;
-  /** The hash of the definition of the last repair. */
-  readonly version: string;
-  readonly startsMs: readonly number[];
-  /** The number of repairs since the check last passed. */
-  readonly tries: number;
-  /** When the last repair ended. */
-  readonly endMs: number;
-  readonly running?: RunningRepair | undefined;
-  /** The hash of the check. An older record lacks it, so its repairs count for the current check. */
-  readonly content?: string | undefined;
-  /** For each of `startsMs`, in reverse order: whether the check had found only a warning. */
-  readonly forWarning?: readonly boolean[] | undefined;
-  /** Whether all `tries` were for a warning. */
-  readonly triedWarning?: boolean | undefined;
-  /** The hash of the check's rendered content at the time of these repairs. */
-  readonly filled?: string | undefined;
-  /** Whether the last repair was interrupted by the end of a session. */
-  readonly wasInterrupted?: boolean | undefined;
-  /** What has asked for the last repair, as `findRequest` names it. */
-  readonly request?: string | undefined;
-  /** The `digestVersion` of the version that made the last repair. Absent in older records. */
-  readonly digest?: string | undefined;
-}
-
-const HISTORY = row<History>({
+type History = Decoded<typeof HISTORY>;
+const HISTORY = row({
   schedule: SCHEDULE_NAME,
   check: text({ min: 1, max: CHECK_NAME_MAX_BYTES }),
   epoch: TOKEN,
+  /** The hash of the definition of the last repair. */
   version: TOKEN,
   startsMs: list(count()),
+  /** The number of repairs since the check last passed. */
   tries: count(),
+  /** When the last repair ended. */
   endMs: count(),
   running: optional(row<Omit<RunningRepair, "hasRebooted">>({
     schedule: SCHEDULE_NAME,
@@ -101,12 +78,19 @@ const HISTORY = row<History>({
     found: CHECK_RESULT,
     boot: optional(TOKEN),
   })),
+  /** The hash of the check. An older record lacks it, so its repairs count for the current check. */
   content: optional(TOKEN),
+  /** For each of `startsMs`, in reverse order: whether the check had found only a warning. */
   forWarning: optional(list(boolean)),
+  /** Whether all `tries` were for a warning. */
   triedWarning: optional(boolean),
+  /** The hash of the check's rendered content at the time of these repairs. */
   filled: optional(TOKEN),
+  /** Whether the last repair was interrupted by the end of a session. */
   wasInterrupted: optional(boolean),
+  /** What has asked for the last repair, as `findRequest` names it. */
   request: optional(TOKEN),
+  /** The `digestVersion` of the version that made the last repair. Absent in older records. */
   digest: optional(TOKEN),
 });
 

@@ -14,6 +14,7 @@
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
 import {
   boolean,
+  type Decoded,
   encodeMessage,
   list,
   optional,
@@ -38,38 +39,33 @@ import type { JointResults } from "./run_progress.ts";
 /** The number of hex digits of a hash that are stored. */
 const HASH_LENGTH = 12;
 
-/** A check as it was when it was decided. */
-interface CheckForm {
-  readonly check: string;
-  /** The hash of the check's definition. */
-  readonly hash: string;
-  /** The hash of its fields with this member's variables and secrets. Absent in older records. */
-  readonly fingerprint?: string | undefined;
-}
-
-/** What a member remembers of one schedule. */
-interface ServingRecord {
-  readonly wasEverHealthy: boolean;
-  readonly isHealthy: boolean;
-  /** The checks that have passed here, each as it was when it last passed. */
-  readonly passed: readonly CheckForm[];
-  readonly exempt: readonly string[];
-  /** The checks without a repair that have failed since, and were not waiting for a change. */
-  readonly failed?: readonly CheckForm[] | undefined;
-}
-
 const CHECK_NAME = text({ max: CHECK_NAME_MAX_BYTES });
 const HASH = text({ max: HASH_LENGTH });
-const FORMS = list(row<CheckForm>({ check: CHECK_NAME, hash: HASH, fingerprint: optional(HASH) }));
-const SERVING_RECORD = row<ServingRecord>({
+
+/** A check as it was when it was decided. */
+type CheckForm = Decoded<typeof CHECK_FORM>;
+const CHECK_FORM = row({
+  check: CHECK_NAME,
+  /** The hash of the check's definition. */
+  hash: HASH,
+  /** The hash of its fields with this member's variables and secrets. Absent in older records. */
+  fingerprint: optional(HASH),
+});
+
+const FORMS = list(CHECK_FORM);
+
+/** What a member remembers of one schedule. */
+const SERVING_RECORD = row({
   wasEverHealthy: boolean,
   isHealthy: boolean,
+  /** The checks that have passed here, each as it was when it last passed. */
   passed: FORMS,
   exempt: list(CHECK_NAME),
+  /** The checks without a repair that have failed since, and were not waiting for a change. */
   failed: optional(FORMS),
 });
 
-/** A `ServingRecord` in a form for fast lookups. */
+/** A `SERVING_RECORD` in a form for fast lookups. */
 class ServingState {
   wasEverHealthy = false;
   isHealthy = false;

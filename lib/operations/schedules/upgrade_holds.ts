@@ -15,6 +15,7 @@
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
 import {
   boolean,
+  type Decoded,
   encodeMessage,
   list,
   row,
@@ -46,22 +47,18 @@ export const UPGRADE_BLOCK: RepairBlock = {
   reason: "an upgrade alone starts no repair",
 };
 
-interface Hold {
-  readonly check: string;
-  /** The hash of the check's definition. */
-  readonly hash: string;
-  /** False while the check awaits its first run under this version. */
-  readonly hasFailed: boolean;
-  /** The hash of the check's filled-in form, or its beginning. Absent until that is known. */
-  readonly fingerprint?: string | undefined;
-}
-
-const HOLDS = list(row<Hold>({
+type Hold = Decoded<typeof HOLD>;
+const HOLD = row({
   check: text({ max: CHECK_NAME_MAX_BYTES }),
+  /** The hash of the check's definition. */
   hash: TOKEN,
+  /** False while the check awaits its first run under this version. */
   hasFailed: boolean,
+  /** The hash of the check's filled-in form, or its beginning. Absent until that is known. */
   fingerprint: trailing(TOKEN),
-}));
+});
+
+const HOLDS = list(HOLD);
 
 export interface UpgradeHoldsOptions {
   readonly records: OpenRecords;

@@ -5,8 +5,8 @@
 import { equals } from "@std/bytes";
 import { UsageError } from "../../../base/errors.ts";
 import { encodeMessage } from "../../../base/msgpack_codec.ts";
-import { ORIGIN, ORIGINS } from "../../../operations/deployments/origins.ts";
-import type { ScheduleOrigin } from "../../../model/views/schedule_model.ts";
+import { ORIGINS } from "../../../operations/deployments/origins.ts";
+import { ORIGIN, type ScheduleOrigin } from "../../../model/views/schedule_model.ts";
 import { warn } from "../../safety_checks.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";

@@ -12,7 +12,7 @@
 import { CheckFileError, UsageError } from "../../../base/errors.ts";
 import { checkForViewers } from "../../../checks/fields/private_fields.ts";
 import type { GivenVariables, LoadOptions } from "../../../checks/language/files/load.ts";
-import type { Check, FieldName } from "../../../model/check.ts";
+import type { Check } from "../../../model/check.ts";
 import { roundTripChecks } from "../../../model/encoded_checks.ts";
 import { diffChecks } from "../../../operations/schedules/difference.ts";
 import {
@@ -22,6 +22,7 @@ import {
 } from "../../../operations/schedules/overrides.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { adviseFlags, type StoredOverrides } from "./stored_overrides.ts";
+import type { FieldName } from "../../../model/check_codec.ts";
 
 /** Values by the names of their variables. */
 export type TextValues = Readonly<Record<string, string>>;

@@ -3,9 +3,12 @@
  * @module
  */
 import { EXIT_CODE, UnreachableError, UsageError } from "../../../base/errors.ts";
-import { CHECK_FILTER_MAX_BYTES } from "../../../monitoring/collectors/codec.ts";
 import { printable } from "../../../base/printable.ts";
-import type { History, TimelineEvent } from "../../../model/views/fleet_model.ts";
+import {
+  CHECK_FILTER_MAX_BYTES,
+  type History,
+  type TimelineEvent,
+} from "../../../model/views/fleet_model.ts";
 import type { BatchInfo } from "../../../model/views/read_model.ts";
 import {
   historyRecord,

@@ -18,7 +18,6 @@ import { quote } from "../../../base/quote.ts";
 import { type Period, PERIODS } from "../../../model/views/availability.ts";
 import { parseFrom, parseSince, sinceTimeMs } from "../../../model/views/since.ts";
 import { utf8Length } from "../../../base/utf8.ts";
-import { CHECK_FILTER_MAX_BYTES } from "../../../monitoring/collectors/codec.ts";
 import { parseNodePatterns } from "../../../model/node_patterns.ts";
 import { mustCompile } from "../../../model/target.ts";
 import { parseExpression, withPlainSizes } from "../../../model/target_expression.ts";
@@ -26,6 +25,7 @@ import { HOLDS, SILENCE_KINDS, type SilenceKind } from "../../../model/views/sil
 import { HttpError } from "../errors.ts";
 import { BODY_MAX_BYTES } from "../limits.ts";
 import type { Credential } from "../sessions.ts";
+import { CHECK_FILTER_MAX_BYTES } from "../../../model/views/fleet_model.ts";
 
 /** The parameters of all routes. */
 export interface Query {

@@ -5,8 +5,8 @@
 import { formatAddress, isLoopback } from "../../../base/address.ts";
 import type { Peer, PeerView } from "../../../gossip/batches/types.ts";
 import { compareNames } from "../../../model/views/name_list.ts";
-import { memberStateName } from "../../../model/views/read_model.ts";
 import { tagLabels } from "../../../model/views/tag_labels.ts";
+import { memberStateName } from "../../../model/progress.ts";
 
 /** One member, in the format of `http_sd_configs`. */
 export interface TargetGroup {

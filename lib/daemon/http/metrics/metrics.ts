@@ -14,7 +14,6 @@ import { rendezvous } from "../../../base/rendezvous.ts";
 import { COMMIT, VERSION } from "../../../base/version.ts";
 import type { Peer, PeerView } from "../../../gossip/batches/types.ts";
 import { reportPassed } from "../../../model/report.ts";
-import { memberStateName } from "../../../model/views/read_model.ts";
 import {
   covers,
   type Silenced,
@@ -27,6 +26,7 @@ import type { OwnSchedules } from "./own_schedules.ts";
 import { addSchedules } from "./schedule_samples.ts";
 import { isReady, type MetricSource } from "./source.ts";
 import { DEGRADATIONS } from "../../../model/views/degradation.ts";
+import { memberStateName } from "../../../model/progress.ts";
 
 /** The media type of `Metrics.text`. */
 export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";

@@ -6,14 +6,13 @@ import { isTooOld, TOO_OLD } from "../../../base/features.ts";
 import { type CheckResult, isAccepted, isFailure, isSuccess, isTolerated } from "../../check.ts";
 import { printable } from "../../../base/printable.ts";
 import { type BatchReport, ReportBuilder } from "../batch_report.ts";
-import {
-  type CheckState,
-  type FleetStatus,
-  isWatched,
-  type MemberStatus,
-  type PassingMembers,
-  type Repair,
-  type RunState,
+import type {
+  CheckState,
+  FleetStatus,
+  MemberStatus,
+  PassingMembers,
+  Repair,
+  RunState,
 } from "../fleet_model.ts";
 import { labelMemberState } from "../view/labels.ts";
 import { describeJobs, dueCount } from "./due.ts";
@@ -32,6 +31,7 @@ import { timeText } from "../text/times.ts";
 import { type BatchCounts, EXIT_CODE_BY_VERDICT } from "../verdict.ts";
 import { describeDegradations } from "../degradation.ts";
 import { describeNotice } from "../view/notices.ts";
+import { isWatched } from "./watched.ts";
 
 /** Shown in place of a check's name for the checks that did not fit into a member's summary. */
 const MORE_LABEL = "(more)";

@@ -3,10 +3,10 @@
  * function for the headline of their alerts.
  * @module
  */
-import { isWatched } from "../fleet_model.ts";
 import type { MemberStatusRecord, StatusRecord } from "../records/fleet_records.ts";
 import { counted } from "../text/counts.ts";
 import { DOWN } from "../view/labels.ts";
+import { isWatched } from "./watched.ts";
 
 /** Up to this many members are named, if their names have at most `NAMED_MAX_LENGTH` characters together. */
 export const NAMED_MEMBERS_MAX = 3;

@@ -7,15 +7,8 @@ import { isTooOld } from "../../../base/features.ts";
 import type { ActionResult, CheckResult, CommandOutput } from "../../check.ts";
 import { parsePerformance } from "../../performance.ts";
 import { utf8Length } from "../../../base/utf8.ts";
-import type { RolloutStanding } from "../../progress.ts";
-import {
-  type BatchEnd,
-  type BatchInfo,
-  type BatchState,
-  type MemberInfo,
-  memberStateName,
-  type NameConflict,
-} from "../read_model.ts";
+import { memberStateName, type RolloutStanding } from "../../progress.ts";
+import type { BatchEnd, BatchInfo, BatchState, MemberInfo, NameConflict } from "../read_model.ts";
 import type { Target } from "../../target.ts";
 import { parseExpression, type TargetExpression } from "../../target_expression.ts";
 import { formatAddress } from "../../../base/address.ts";

@@ -5,14 +5,9 @@
  */
 import { formatAddress } from "../../../base/address.ts";
 import { printable } from "../../../base/printable.ts";
-import {
-  type BatchInfo,
-  type BatchState,
-  memberStateName,
-  type NameConflict,
-} from "../read_model.ts";
+import type { BatchInfo, BatchState, NameConflict } from "../read_model.ts";
 import type { NodeResults } from "../node_results.ts";
-import type { RolloutStanding, SkipReason } from "../../progress.ts";
+import { memberStateName, type RolloutStanding, type SkipReason } from "../../progress.ts";
 import type { Target } from "../../target.ts";
 import { foldNames, sortNames } from "../name_list.ts";
 import { DOWN } from "../view/labels.ts";

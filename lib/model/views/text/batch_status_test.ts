@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import type { RolloutStanding } from "../../progress.ts";
-import { type BatchInfo, memberStateName } from "../read_model.ts";
+import { memberStateName, type RolloutStanding } from "../../progress.ts";
+import type { BatchInfo } from "../read_model.ts";
 import {
   batchStateLines,
   missingLines,

@@ -7,13 +7,14 @@ import { printable } from "../../../base/printable.ts";
 import { type CheckResult, isSuccess } from "../../check.ts";
 import type { BatchReport } from "../batch_report.ts";
 import { fleetReport } from "../fleet/fleet_report.ts";
-import { type FleetStatus, isWatched, type MemberStatus, type Repair } from "../fleet_model.ts";
+import type { FleetStatus, MemberStatus, Repair } from "../fleet_model.ts";
 import { describeMissingReceiver } from "../receiver_model.ts";
 import { type MemberStatusRecord, memberStatusRecord } from "../records/fleet_records.ts";
 import { type ScheduleRecord, scheduleRecord } from "../records/schedule_records.ts";
 import { explainAction } from "./screen_rows.ts";
 import { silenceNoteOnScreen } from "./silences.ts";
 import { ageText, plannedText } from "./times.ts";
+import { isWatched } from "../fleet/watched.ts";
 
 /** Maximum number of drained members that are named in the suggested command. */
 const DRAINED_MAX = 5;

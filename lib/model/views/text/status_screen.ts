@@ -3,7 +3,7 @@
  * @module
  */
 import { printable } from "../../../base/printable.ts";
-import { type FleetStatus, isWatched } from "../fleet_model.ts";
+import type { FleetStatus } from "../fleet_model.ts";
 import { onlyWaits, statusHeadline } from "../fleet/headline.ts";
 import { validateOutputs } from "./action_output.ts";
 import { compareUrgency, describeAudit, findAudits } from "./audits.ts";
@@ -13,6 +13,7 @@ import { describeRow, downLine, membersOnScreen, outcomesOnScreen } from "./scre
 import { buildStatusContent, type StatusContent } from "./status_content.ts";
 import { screenVerdict, summaryText, verdictCell } from "./summary.ts";
 import { ageText } from "./times.ts";
+import { isWatched } from "../fleet/watched.ts";
 
 /** If members went down at more different times than this, they share one line. */
 const DOWN_LINES_MAX = 5;

@@ -8,7 +8,7 @@ import type { UnitPorts } from "../../../checks/probes/sockets.ts";
 import { followingAction } from "../../../checks/repairs/traits.ts";
 import type { HostServiceReader } from "../../../checks/runner/service_reader.ts";
 import type { StartingRepair } from "../../../checks/runner/types.ts";
-import type { ServicePorts } from "../rollback/staged_changes.ts";
+import type { ServicePorts } from "../rollback/log.ts";
 
 /** From this port on, the kernel may have chosen the number. */
 const FIRST_DYNAMIC_PORT = 32_768;

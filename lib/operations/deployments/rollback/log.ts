@@ -19,7 +19,6 @@ import { CHECK } from "../../../model/check_codec.ts";
 import { RECORDED_SERVICES } from "../../../checks/runner/change/states.ts";
 import type { Records } from "../../../base/platform/records.ts";
 import type { ChangedPaths } from "../../../base/platform/writer.ts";
-import type { ServicePorts } from "./staged_changes.ts";
 
 const TEXT = text({ max: 1024 * 1024 });
 
@@ -35,12 +34,17 @@ const ROLLBACK_LAYER = record({
 
 /** The stage that a log belongs to, and the state of its rollback. */
 export type RollbackHead = Decoded<typeof HEAD>;
+
+/** The ports on which other hosts could reach a service before its first restart, such as `443/tcp`. */
+export type ServicePorts = Decoded<typeof SERVICE_PORTS>;
+const SERVICE_PORTS = record({ unit: TEXT, ports: list(TEXT) });
+
 const HEAD = record({
   deployment: TEXT,
   /** The version number and the `digestVersion` of the old version; absent for a new schedule. */
   baseNumber: optional(count()),
   base: optional(TEXT),
-  listeners: optional(list(record<ServicePorts>({ unit: TEXT, ports: list(TEXT) }))),
+  listeners: optional(list(SERVICE_PORTS)),
   /**
    * - `restoring`: the stage is withdrawn, and the old files are not all back yet.
    * - `restored`: the member runs the old version, which ends the rollback.

@@ -40,9 +40,10 @@ import { findStepIndex, listWithdrawn } from "../record.ts";
 import { digestVersion } from "../../schedules/version_digest.ts";
 import { RollbackLog } from "./log.ts";
 import { type Neighbours, RollbackSteps } from "./steps.ts";
-import type { SavedOriginals, StagedChanges, StageRollback } from "./staged_changes.ts";
+import type { StagedChanges } from "./staged_changes.ts";
 import { awaitSharers, type PathSharer, runSharers } from "./shared_paths.ts";
 import { listRestartedUnits } from "../member/listeners.ts";
+import type { SavedOriginals, StageRollback } from "../report.ts";
 
 const POLL_MS = 200;
 /** How long the old version has for its run, such as for a lease, before the rollback ends without it. */

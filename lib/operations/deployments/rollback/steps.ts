@@ -24,10 +24,10 @@ import {
   listServices,
   mustRestore,
 } from "./scope.ts";
-import type { CheckRemark, StageRollback } from "./staged_changes.ts";
 import type { ChangedPaths } from "../../../base/platform/writer.ts";
 import { shortenId } from "../record.ts";
 import { withShortReason } from "../../../checks/outcomes.ts";
+import type { CheckRemark, StageRollback } from "../report.ts";
 
 /** The most paths, and the most lasting changes, in a report. */
 const LISTED_MAX = 100;

@@ -8,11 +8,11 @@ import {
   text,
   tryDecode,
 } from "../../../../lib/base/msgpack_codec.ts";
-import { RUN_STATE } from "../../../../lib/monitoring/collectors/codec.ts";
 import { answerCommand } from "../../simulator/commands.ts";
 import { check, notifying, repaired } from "../../simulator/daemons.ts";
 import { shopRole } from "../../simulator/service.ts";
 import { fleetOf, managed, OLD, startLab } from "../deploys/deploy_lab.ts";
+import { RUN_STATE } from "../../../../lib/model/views/fleet_model.ts";
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;

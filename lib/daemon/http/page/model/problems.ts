@@ -4,7 +4,6 @@
  */
 import { andMore } from "../../../../base/lists.ts";
 import { withoutMeasurements } from "../../../../model/views/display_patterns.ts";
-import { isWatched } from "../../../../model/views/fleet_model.ts";
 import type {
   CheckStateRecord,
   MemberStatusRecord,
@@ -24,6 +23,7 @@ import {
   type Tone,
 } from "./tones.ts";
 import { groupsOf, numberText } from "./words.ts";
+import { isWatched } from "../../../../model/views/fleet/watched.ts";
 
 /** A check that does not succeed on one member. */
 export interface MemberFailure {

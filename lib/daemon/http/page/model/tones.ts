@@ -2,10 +2,10 @@
  * Tones: the states that the web UI shows, each with a colour and a shape of its own.
  * @module
  */
-import { isWatched } from "../../../../model/views/fleet_model.ts";
 import type { MemberStatusRecord } from "../../../../model/views/records/fleet_records.ts";
 import type { OutcomeRecord } from "../../../../model/views/records/json_types.ts";
 import { labelMemberState, succeeded } from "../../../../model/views/view/labels.ts";
+import { isWatched } from "../../../../model/views/fleet/watched.ts";
 
 /** The tones with their labels, the worst first. */
 export const TONES = {
