@@ -85,12 +85,23 @@ export function formatPlan(plan: TrustPlan): string {
 
 /** Why a line of the file is not put in force, and the remedy. */
 export function explainWithheld(
-  { file }: TrustPlan,
+  { file, members }: TrustPlan,
   { signer, cause }: WithheldKey,
 ): string {
   const isUnique = file.filter(({ name }) => name === signer.name).length === 1;
   const word = isUnique ? signer.name : fingerprint(signer.publicKey);
   const grant = `give -grant ${quoteWord(word)}`;
+  const lacking = members.filter(({ before }) => before && !findSigner(before, signer.publicKey));
+  const isInUse = members.some(({ before }) => before && findSigner(before, signer.publicKey));
+  // To grant such a key would make it root on the members that were to refuse it.
+  if (cause === "lacking" && isInUse && lacking.length > 0 && signer.limit === undefined) {
+    const names = describeNames(lacking.map(({ name }) => name), { maxColumns: 60 });
+    return printable(
+      `the key ${word} is kept off ${names}, perhaps on purpose: write target="CONDITIONS" after ` +
+        'its name, with conditions that leave those members out; "gcheck help keys" says how to ' +
+        "grant it everywhere instead",
+    );
+  }
   const causes = {
     limited: `has a limit that your file lacks or widens: update your file, or ${grant}`,
     stolen: "was removed as stolen, and never comes back: delete its line, and make a new key",

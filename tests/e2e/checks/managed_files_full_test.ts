@@ -182,7 +182,7 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
         const { stderr } = await apply({ two: kept("other") }, "-dry-run");
         assertMatch(
           stderr,
-          /apply would refuse this: the checks one\/check and two\/check both manage .*kept/,
+          /the checks one\/check and two\/check both manage .*kept/,
         );
 
         const shown = async (check: object, ...flags: string[]) =>

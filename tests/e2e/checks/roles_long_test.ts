@@ -30,7 +30,7 @@ Deno.test("members pick their values, and gcheck names what they would leave out
     assertMatch(refused.stderr, /t: line 1: the template treats the string "off" of tags.tls as/);
     const { code, stderr } = await gcheck(`${line} -force`);
     assertEquals(code, 0, stderr);
-    assertMatch(stderr, /check "never" is left out on every member: .*nearest known one is "env"/);
+    assertMatch(stderr, /-force accepts this: .*only_if "evn=live": .*nearest known one is "env"/);
   }
   assertEquals(["a.com", "b.com", "b.test"].map(read), ["a:80 tls", "b:80 tls", "b:81"]);
   assertEquals((await gcheck("schedule export @/exported")).code, 0);

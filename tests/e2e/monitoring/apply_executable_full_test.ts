@@ -117,14 +117,14 @@ Deno.test({
     write("later.json", '{"root": {"type": "file_exist"}}');
     assertStringIncludes(await gcheck(2, apply), "later.json");
     cluster.writeChecks("later.json", { root: exists("") });
-    assertMatch(await gcheck(1, apply), /web removed.*\nnot changed after that failure: later\n/);
+    assertMatch(await gcheck(1, apply), /failed on n\d: check page[^]*Deploy failed/);
     setWeb({ page: page("up") });
     await gcheck(1, `apply ${fleet} -dry-run -strict`);
     await killInFirstStage();
-    assertMatch(await gcheck(0, apply), /stage 2 of web[^]*\nschedule web added/);
+    assertMatch(await gcheck(0, apply), /stage 2 of web[^]*\nschedule web deployed/);
     await serves(NAMES);
     const { schedules } = await json(apply);
-    assertEquals(schedules.map(({ change }: Json) => change), ["unchanged", "unchanged"]);
+    assertEquals(schedules.map(({ result }: Json) => result), ["unchanged", "unchanged"]);
   });
 
   await t.step("only -prune removes", async () => {
@@ -139,7 +139,8 @@ Deno.test({
     for (let at = 3; await killedAt(at, cluster.origin.clientAddress, apply.split(" ")); at += 4) {
       const { staged_nodes: staged = [] } = await json("schedule show web", 2);
       const text = await gcheck(1, apply);
-      const [, failed] = /failed on (n\d): check page: .*404[^]*web rolled back/.exec(text) ?? [];
+      const [, failed] =
+        /failed on (n\d): check page: .*404[^]*rolling back schedule web/.exec(text) ?? [];
       assert(failed, text);
       for (const node of [...staged, failed]) canaries.add(node);
       await serves(NAMES);

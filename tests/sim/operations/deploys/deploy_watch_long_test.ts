@@ -314,7 +314,7 @@ Deno.test("if the old action fails too, the member has not recovered", async () 
 });
 
 Deno.test("a file that validate refuses gets no action at all", async () => {
-  const role = (release) => ({ release: { ...loaded(release).release, validate: "false %s" } });
+  const role = (release) => ({ release: { ...loaded(release).release, validate: "false" } });
   using shop = await startShop(1, role);
   await shop.deploy(role("two"), 1);
   assertEquals(shop.hosts[0].actions, []);

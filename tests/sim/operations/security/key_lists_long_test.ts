@@ -84,7 +84,10 @@ Deno.test("the first list gives a member that lacks a key none without -grant, a
   web.kill();
   await stop(world, downDb);
   const refused = await must(n0, "keys trust ada+bo+cy+di -sign ada -yes", { status: 2 });
-  assertMatch(refused.text, /n3: no change\n {2}does not gain bo, di\n[^]*give -grant bo/);
+  assertMatch(
+    refused.text,
+    /n3: no change\n {2}does not gain bo, di\n[^]*bo is kept off n3.*give -grant di/,
+  );
   assertEquals(listStored(n0), []);
   // A removal needs no flag.
   const first = await must(n0, "keys trust ada+bo+di -sign ada -yes", { status: 3 });
@@ -102,6 +105,22 @@ Deno.test("the first list gives a member that lacks a key none without -grant, a
   assertEquals(await listNotices(n0), ["keys_differ n3"]);
   await must(n0, "keys trust ada+bo+ed -sign ada -yes");
   assertEquals(listTrusted([db]), ["ada+bo+ed"]);
+});
+
+Deno.test("the advice for a key that a member lacks keeps it off that member", async () => {
+  using world = await startCluster(["ada+ci", "ada"], { roles: ["web", "db"] });
+  const [web] = world.daemons;
+  const trust = (keys, status) => must(web, `keys trust ${keys} -sign ada -yes`, { status });
+  const refused = await trust("ada+bo+ci", 2);
+  assertMatch(refused.text, /ci is kept off n1.*target="CONDITIONS"/);
+  assertNotMatch(refused.text, /-grant ci/);
+  const { text } = await trust("ada+bo+ci@web", 2);
+  await trust(`ada+bo+ci@web -grant ${text.match(/(?<=-grant )\w+/g)}`, 0);
+  const send = async (line) =>
+    (await run(web, `check b.json ${line}`, { file: check("b") })).status;
+  assertEquals(await send("-nodes n1 -sign bo"), 0);
+  assertEquals(await send("-target role=web -sign ci"), 0);
+  assert(await send("-nodes n1 -sign ci") !== 0);
 });
 
 Deno.test("keys trust refuses a list that locks out its signer, and turns no signatures on", async () => {
