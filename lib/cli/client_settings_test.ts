@@ -400,6 +400,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   [[...SCHEDULE_ADD, "-every=1s", "-job=false", "-alert-after=3"], {
     ...SCHEDULE,
     everyMs: 1_000,
+    isJob: false,
     alertAfter: 3,
   }],
   [[...SCHEDULE_ADD, "-every=1s", "-job"], { ...SCHEDULE, everyMs: 1_000, isJob: true }],

@@ -176,7 +176,15 @@ Deno.test("the help of a step has an example and the flags of that step only", (
   const flags = helpOf("help", "schedule", "rollback").split("Common flags")[0].match(
     /^ {2}-\S+/gm,
   );
-  assertEquals(flags, ["  -batch-size", "  -stage-delay", "  -force", "  -dry-run", "  -comment"]);
+  assertEquals(flags, [
+    "  -batch-size",
+    "  -stage-delay",
+    "  -ignore",
+    "  -judge-all",
+    "  -force",
+    "  -dry-run",
+    "  -comment",
+  ]);
 });
 
 Deno.test("a flag is described as it applies to the command, and the reference has all cases", () => {

@@ -3,12 +3,14 @@ import { OLDEST_PEER } from "../../base/features.ts";
 import { VERSION } from "../../base/version.ts";
 import { checkType } from "../../checks/registry.ts";
 import { packTemplate } from "../../checks/templates/packed.ts";
-import { reviewOnMembers } from "./member_mistakes.ts";
+import { dependsOnMembers, reviewOnMembers } from "./member_mistakes.ts";
 import { needsReview, reviewForMembers } from "./member_review.ts";
 
 const member = (name, version, tags = {}) => ({ name, version, tags, runsGossipcheck: true });
 const check = (name, more) => ({ name, type: "package", fields: { name: "a" }, ...more });
 const onlyIf = (where) => ({ onlyIf: { type: "target", target: { where } } });
+const listMistakes = async (checks, members) =>
+  (await reviewOnMembers(checks, members)).filter((it) => it.isCertain).map((it) => it.message);
 
 Deno.test("a member that lacks a field is named with the release that it needs", async () => {
   const checks = [check("a", { type: "process_running", fields: { comm: "a", exact: true } })];
@@ -45,7 +47,7 @@ Deno.test("a check is named if no targeted member would run it", async () => {
   assertEquals(needsReview([check("plain")], checkType), false);
 });
 
-Deno.test("a section is named if its tag or value is near one that members have", async () => {
+Deno.test("a section is refused if its tag or value is near one that members have", async () => {
   const members = [member("a", OLDEST_PEER, { role: "web", zone: "eu-1" })];
   const review = async (where) => {
     const name = `{{vars.a ("default": "b", "target ${where}": "c")}}`;
@@ -54,34 +56,30 @@ Deno.test("a section is named if its tag or value is near one that members have"
     const [inField, inTemplate] = await Promise.all(
       [{ fields: { name }, templates: ["name"] }, { type: "file_equals", fields: { content } }]
         .map((more) => [check("x", more)])
-        .map((checks) =>
-          needsReview(checks, checkType) && reviewForMembers(checks, {}, members, checkType)
-        ),
+        .map((checks) => checks.some(dependsOnMembers) && listMistakes(checks, members)),
     );
     assertEquals(inField, inTemplate);
     return inField;
   };
   assertEquals(await review("rol=web"), [
-    'the section "target rol=web" of the variables: no member has a tag or fact "rol": the nearest known one is "role"',
+    'the section "target rol=web" of the variables: no member has a tag or fact "rol": the nearest known one is "role"; if you mean it, write rol~^web$',
   ]);
   assertEquals(await review("role=wbe"), [
-    'the section "target role=wbe" of the variables: no member has the value "wbe" of "role": the nearest known one is "web"',
+    'the section "target role=wbe" of the variables: no member has the value "wbe" of "role": the nearest known one is "web"; if you mean it, write role~^wbe$',
   ]);
   for (const where of ["role=web", "role=db", "zone=eu-2", "gpu=yes"]) {
     assertEquals(await review(where), []);
   }
 });
 
-Deno.test("a section is named if it spells the name of a member otherwise", async () => {
+Deno.test("a section is refused if it spells the name of a member otherwise", async () => {
   const members = [member("web-1", OLDEST_PEER), member("db.example.com", OLDEST_PEER)];
   const review = async (pattern) => {
     const name = `{{vars.a ("default": "b", "member ${pattern}": "c")}}`;
     const checks = [check("x", { fields: { name }, templates: ["name"] })];
-    return (await reviewForMembers(checks, {}, members, checkType)).map((it) =>
-      it.split(" ").at(-1)
-    );
+    return (await listMistakes(checks, members)).map((it) => it.split(" ").at(-1));
   };
-  for (const name of ["Web-1", "WEB-*", "web-1.example.com"]) {
+  for (const name of ["Web-1", "WEB-*", "web-1.example.com", "wbe-1"]) {
     assertEquals(await review(name), ['"web-1"']);
   }
   assertEquals(await review("db"), ['"db.example.com"']);

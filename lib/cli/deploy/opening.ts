@@ -2,6 +2,7 @@
  * Begins a deployment: makes and stores its record, and takes over what unfinished deployments have left.
  * @module
  */
+import { waive } from "../safety_checks.ts";
 import { printable } from "../../base/printable.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { listVictims } from "../../operations/deployments/failed_tries.ts";
@@ -38,9 +39,15 @@ export async function prepareRecord(
   transaction.foreignSecrets = foreignSecrets;
   const facts = { previews, changing, history, oldFailures };
   const deployment = makeDeployment(context, compared, facts);
-  const victims = settings.forces && !settings.keepsCanary ? [] : listVictims(history, deployment);
+  const victims = listVictims(history, deployment);
   const lost = listLostVictims(victims, compared.facts.members, previews);
-  if (lost.length === 0) return { deployment, changing: [...changing], victims };
+  const isForced = settings.forces && !settings.keepsCanary;
+  if (isForced && lost.length > 0) {
+    waive(context, "a member that an earlier try has reached cannot be the canary again");
+  }
+  if (isForced || lost.length === 0) {
+    return { deployment, changing: [...changing], victims: isForced ? [] : victims };
+  }
   context.printError(`gcheck: ${printable(describeLostVictims(lost, context))}\n`);
   return undefined;
 }

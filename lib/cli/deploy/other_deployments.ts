@@ -3,6 +3,7 @@
  * over one whose client is gone.
  * @module
  */
+import { waive } from "../safety_checks.ts";
 import type { WrittenEntry } from "../../daemon/api/entry_changes.ts";
 import { UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
@@ -95,13 +96,10 @@ export async function endUnfinished(
 ): Promise<EndedDeployment> {
   const deployment = await verifyRecord(context, shown);
   const hasFix = isStopped(deployment) && !deployment.hasReturned;
-  if (withdrawn.length > 0 && hasFix && !context.settings.forces) {
-    throw new UsageError(
-      `the old version of ${withdrawn.join(", ")} fails on the members that deployment ` +
-        `${
-          shortenId(deployment.id)
-        } has fixed: deploy a corrected version, or give -force; nothing was sent`,
-    );
+  const loss = `the old version of ${withdrawn.join(", ")} fails on the members that deployment ` +
+    `${shortenId(deployment.id)} has fixed`;
+  if (withdrawn.length > 0 && hasFix && !waive(context, loss)) {
+    throw new UsageError(`${loss}: deploy a corrected version, or give -force; nothing was sent`);
   }
   await using session = new DeploymentSession(context, signer, deployment);
   session.announce(

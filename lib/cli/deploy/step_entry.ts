@@ -118,9 +118,14 @@ export class StepEntry {
 
   #failIfRefused(receipts: readonly MemberReceipt[]): void {
     const { targeted, targetedBefore } = this.#step.preview;
-    const { settings: { forces } }: ContextWith<"forces"> = this.#step.plan.context;
-    const failures = listRefusals(receipts)
-      .filter(({ node }) => !forces || targeted.includes(node) || targetedBefore.has(node));
+    const context: ContextWith<"forces"> = this.#step.plan.context;
+    const refusals = listRefusals(receipts);
+    const failures = refusals
+      .filter(({ node }) =>
+        !context.settings.forces || targeted.includes(node) || targetedBefore.has(node)
+      );
+    // The plan has named the members outside the target that refuse the key.
+    if (failures.length < refusals.length) context.onWaived?.();
     if (failures.length > 0) throw new DeploymentFailed({ failures, from: this.#index });
   }
 

@@ -4,7 +4,7 @@
  */
 import type { StagedVersion } from "../../operations/schedules/versions.ts";
 import { sortNames } from "../../model/views/name_list.ts";
-import { warn } from "../safety_checks.ts";
+import { waive, warn } from "../safety_checks.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { findOldFailures } from "./canary.ts";
 import type { DeploymentJudge } from "./judge.ts";
@@ -19,7 +19,6 @@ import { awaitRollback } from "./ending.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { withPartialAbort } from "../../operations/schedules/kept_versions.ts";
 import { fitsStage } from "./untested_steps.ts";
-import type { ContextWith } from "../commands/context.ts";
 import type { StepEntry } from "./step_entry.ts";
 
 /** What the holders need of their deployment. */
@@ -113,8 +112,9 @@ export class StepHolders {
     this.staged = new Set(this.resumed);
     const { changed, inherited } = running.judge;
     // This version may be why one of its members is down. A corrected version must not wait for that member.
-    const { forces }: ContextWith<"forces">["settings"] = context.settings;
-    const isSuspect = (node: string) => !forces && this.#step.preview.targeted.includes(node);
+    const isSuspect = (node: string) =>
+      this.#step.preview.targeted.includes(node) &&
+      !waive(context, `${node} has got this version of ${name}, and is down`);
     for (const node of this.resumed) {
       if (this.#present.has(node) || isSuspect(node)) changed.set(node, this.#index);
     }

@@ -3,6 +3,7 @@
  * turns, and each member still gets them in order. So does a member that joins or returns before the commit.
  * @module
  */
+import { waive } from "../safety_checks.ts";
 import type { LaterStep } from "../../operations/deployments/judge/situation.ts";
 import { describeResult, printProgress } from "./deploy_output.ts";
 import { previewAgain } from "./file_comparison.ts";
@@ -71,7 +72,7 @@ async function runStep(
   const needsTest = hasNewDefinition(step.plan) && hasStages && targeted.length > 0;
   const gap = needsTest &&
     (hasPassed ? step.describeUntested() : describeResult(step.record));
-  if (gap && !context.settings.forces) {
+  if (gap && !waive(context, `schedule ${step.plan.name} has a change that no member has tested`)) {
     printProgress(context, gap);
     throw new DeploymentUntested("no member could test a schedule");
   }

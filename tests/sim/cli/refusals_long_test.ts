@@ -38,9 +38,9 @@ const answering = (answer: boolean) => ({
 Deno.test("a known mistake is refused everywhere, and the line that the message names is sent", async () => {
   using world = await startCluster();
   const rows = [
-    ["-target role!= run rm x", "role!~^$", "-target role!~^$ run rm x"],
+    ["-target role!= run rm x", "role~.+", "-target role~.+ run rm x"],
     ["-target rol!=db run rm x", "rol!~^db$", "-target rol!~^db$ run rm x"],
-    ["-target rol!= check f.json", "rol!~^$", "-target rol!~^$ check f.json"],
+    ["-target role!= check f.json", "role~.+", "-target role~.+ check f.json"],
     ["-target rol!~db copy a /a", "rol!~^db$", "-target rol!~^db$ copy a /a"],
     ["-target not(role=bd) patch", "role~^bd$", "-target not(role~^bd$) patch"],
     ["-target role!=db* reboot", "use !~", "-target role!~^db reboot"],
@@ -49,7 +49,7 @@ Deno.test("a known mistake is refused everywhere, and the line that the message 
     ["-target not(role~^) patch", "role~.*", "-target role~^(web|)$ patch"],
     ["-target role~web| reboot", "an empty part", "-target role~web|db reboot"],
     ["schedule add a -file f -every 1h -target role~", "role~.*", "schedule list"],
-    ["schedule add a -file f -every 1h -target role!=", "role!~^$", "schedule list"],
+    ["schedule add a -file f -every 1h -target role!=", "role~.+", "schedule list"],
     ["silence add -for 1h -target rol!=db", "rol!~^db$", "silence add -for 1h -target rol!~^db$"],
     ["run rm x -nodes web-1", "put -- before", "run -- rm x -nodes web-1"],
     ["run rm x --nodes web-*", 'before "run"', "--nodes web-* run rm x"],
@@ -89,7 +89,7 @@ Deno.test("a known mistake in only_if is refused, unless it is forced", async ()
   }
   for (const line of ["check f.json", "schedule add a -file f.json -every 1h", "deploy a.json"]) {
     for (const where of ["rol!=web", "not role=wbe", "role!=", "role~", ["env=prod", "rol!=web"]]) {
-      assertMatch(await send(line, where), /only_if .*if you mean.*-force/, line);
+      assertMatch(await send(line, where), /only_if .*, write .*-force/, line);
     }
   }
   const add = "schedule add a -file f.json -every 1h";

@@ -143,11 +143,13 @@ Deno.test("a mistyped target, and one that loses all members, need -force", asyn
   const { files, run } = lab;
   files["app.json"] = { motd: managed("/srv/{{node.name}}", "x") };
   await run("deploy app.json -nodes n0");
-  for (const flags of ["-target rloe=web", "-target rloe!=db", "-target rloe=web -name new"]) {
+  await run("tags set role=web");
+  for (const flags of ["-target rloe=web", "-target rloe=web -name new"]) {
     assertStringIncludes(await run(`deploy app.json -yes ${flags}`, 1), "seems to be mistyped");
   }
+  assertStringIncludes(await run("deploy app.json -target rloe!=db", 2), 'one is "role"');
   const text = await run("deploy app.json -nodes m*", 1);
-  assertStringIncludes(text, "from 1 member to none, so nothing was sent");
+  assertStringIncludes(text, "from 1 member to none (-force accepts it)");
   assertStringIncludes(text, "left behind, unmanaged on n0: /srv/n0 (check motd)");
   await run("plan app.json -strict");
   await run("deploy app.json -target rloe=web -force");

@@ -280,7 +280,7 @@ Deno.test("a deploy stops before its first change if a member will refuse its ke
   for (const flags of ["", " -nodes * -force"]) {
     const { status, stderr } = await run(n0, `deploy app.json -yes -sign bea${flags}`, { file });
     assertEquals(status, 1, stderr);
-    assertMatch(stderr, /is not trusted on n2.*nothing was sent: add it to the trusted keys/);
+    assertMatch(stderr, /is not trusted on n2.*: add it to the trusted keys/);
     assertEquals([n0.daemon.replication.listOperatorEntries(), world.repairs], [stored, []]);
   }
   const plan = await run(n0, "plan app.json -sign bea", { file });
