@@ -384,7 +384,7 @@ export class CheckReader {
       if (field === "for") continue;
       const joined = value.type === "null" ? findJoinedField(key) : undefined;
       if (joined !== undefined) {
-        const message = `is joined to its value; ${adviseOnColon(joined)}`;
+        const message = `is joined to its value; ${adviseOnColon(joined, key)}`;
         this.#problems.add(source, key.offset, { check, field: joined, message });
         // The field counts as given, so that it is not also reported as missing.
         const offsets = { keyOffset: key.offset, valueOffset: key.offset };
@@ -429,7 +429,7 @@ export class CheckReader {
 function adviseOnBody(name: string, body: Node): string | undefined {
   if (name === "type") return NAME_THE_CHECK;
   const joined = findJoinedField(body);
-  return joined === undefined ? adviseOnSection(name) : adviseOnColon(joined);
+  return joined === undefined ? adviseOnSection(name) : adviseOnColon(joined, body);
 }
 
 function unknownType(name: string): string {

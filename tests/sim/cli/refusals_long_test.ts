@@ -153,6 +153,18 @@ Deno.test("run refuses an unsent pipe only if its first command would write it t
   }
 });
 
+Deno.test("copy refuses an executable script with the line ends of Windows", async () => {
+  using world = await startCluster();
+  const send = (flags, text, mode) => {
+    const readInput = () => Promise.resolve({ bytes: new TextEncoder().encode(text), mode });
+    return world.send(`copy job /usr/local/bin/ ${flags}`.trim(), { readInput });
+  };
+  assertMatch(await send("", "#!/bin/sh\r\n", 0o755), /^2 .*CR LF/);
+  assertMatch(await send("-mode 0755", "\ufeff#!/bin/sh\n", 0o644), /^2 .*byte order mark/);
+  assertEquals(await send("", "#!/bin/sh\n", 0o755), "sent");
+  assertEquals(await send("", "#!ipxe\r\n", 0o644), "sent");
+});
+
 Deno.test("a tag in a source is refused only if a member has it", async () => {
   using world = await startCluster();
   async function send(text, path = "/etc/shipper.yaml") {

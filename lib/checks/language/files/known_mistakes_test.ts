@@ -114,6 +114,7 @@ const ROWS = {
   ],
   "a package that is installed and removed": [packages({}), packages({ after: "gone" })],
   "a script with CR LF": [content("#!/bin/sh\r\ntrue\r\n", { mode: "0755" })],
+  "a script with CR alone": [source("#!/bin/sh\rtrue\r", { mode: "0755" })],
   "a template of a script with CR LF": [
     check(conf({ template: "t", mode: "0700" }), { t: "\ufeff#!/bin/sh\r\n{{node.name}}" }),
   ],

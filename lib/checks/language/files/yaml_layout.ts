@@ -3,13 +3,18 @@
  * a colon, and fields that are not indented.
  * @module
  */
+import { invisibleIn } from "../../../base/data_formats/pasted.ts";
 import type { SourceNode } from "../../../base/data_formats/source.ts";
 
 /** A field name that is joined to its value, as in `type:package`. */
-const JOINED_FIELD = /^([a-z][a-z_]*):\S/;
+const JOINED_FIELD = /^([a-z][a-z_]*):[^ \t\n]/;
 
 /** The advice for a field that is joined to its value. It does not quote the value, which may be secret. */
-export function adviseOnColon(field: string): string {
+export function adviseOnColon(field: string, { value }: SourceNode): string {
+  const invisible = invisibleIn(String(value).charAt(field.length + 1));
+  if (invisible !== undefined) {
+    return `"${field}:" is followed by ${invisible}; write a plain space`;
+  }
   return `put a space after the colon, as in "${field}: …"`;
 }
 

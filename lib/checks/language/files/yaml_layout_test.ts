@@ -24,6 +24,13 @@ Deno.test("a field without a space after its colon gets one error, which hides i
   ]);
 });
 
+Deno.test("a no-break space after a colon is named", async () => {
+  assertEquals(await errorsOf("a:\n  type:\u00a0package\n"), [
+    'line 2: check "a": must be an object with at least a "type", not a string; ' +
+    '"type:" is followed by a no-break space (U+00A0); write a plain space',
+  ]);
+});
+
 Deno.test("fields that are not indented get one error, at the name of their check", async () => {
   const error = (line) => `line ${line}: check "a": has no fields; indent them below the name`;
   assertEquals(await errorsOf("a:\ntype: package\nname: nginx\n"), [error(1)]);

@@ -8,6 +8,8 @@ import { nameCopyScript } from "../../../checks/repairs/copy_script.ts";
 import { validateWarning } from "../../../checks/repairs/validation.ts";
 import { fillIn } from "../../../checks/variables/fill.ts";
 import { clientNames, NO_VARIABLES } from "../../../checks/variables/names.ts";
+import { decodeLatin1 } from "../../../base/latin1.ts";
+import { shownPath } from "../../../base/paths.ts";
 import { bytesText } from "../../../base/byte_size.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { INPUT_MAX_BYTES, RECHECK_DEFAULT_MS } from "../../../base/limits.ts";
@@ -64,6 +66,12 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
     : await readSmallSource(context, source);
   // Like cp with the usual umask, so that a private file stays private.
   const newMode = sourceMode & 0o755;
+  const wantedMode = mode === undefined ? newMode : parseInt(mode, 8);
+  if (bytes && wantedMode & 0o111) {
+    const { judgeScriptHeader } = await import("../../../checks/language/files/script_header.ts");
+    const fault = judgeScriptHeader(decodeLatin1(bytes));
+    if (fault) refuseMistakes(context, [`${shownPath(source)} ${fault}`]);
+  }
   const words = [
     "copy",
     ...(dryRun ? ["-dry-run"] : []),
@@ -78,7 +86,7 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
   const { value: command, later } = fillIn(words, { names: NODE_NAMES, kind: COMMAND_LINE });
   const templates = later === undefined ? {} : { templates: ["command"] };
   const script = nameCopyScript({ isLarge: !!listing, validates: validateCommand !== undefined });
-  const isPrivate = ((mode === undefined ? newMode : parseInt(mode, 8)) & 0o004) === 0;
+  const isPrivate = (wantedMode & 0o004) === 0;
   if (settings.isTemplate && bytes) {
     const { hideTemplate, templateInput } = await import("./copy_template.ts");
     const packed = await templateInput(context, source, bytes);
