@@ -60,7 +60,7 @@ export async function sortForeignSchedules(
 }
 
 /** Undefined in a dry run whose token may not ask for the members' keys. */
-async function askForKeys(context: ContextWith<"dryRun">): Promise<KeySurvey | undefined> {
+export async function askForKeys(context: ContextWith<"dryRun">): Promise<KeySurvey | undefined> {
   try {
     return await apiOf(context).ask({ type: "trusted_keys" });
   } catch (error) {

@@ -21,6 +21,11 @@ import type { CommandContext, ContextWith } from "../context.ts";
 import type { Plan } from "../schedules/schedule_plan.ts";
 import type { FileOrigin } from "../schedules/origins.ts";
 import { isSameFleetFile, refusePruning } from "../schedules/pruning.ts";
+import { askForKeys } from "../schedules/schedules_to_sign.ts";
+import { isEntryWithin } from "../../../daemon/api/limited_entries.ts";
+import type { Entry } from "../../../gossip/replication/entry.ts";
+import { type KeySurvey, listLimits } from "../../../operations/security/key_survey.ts";
+import { needsSignature } from "../entries.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {
   describeUsers,
@@ -48,7 +53,10 @@ import type { NamedVersion } from "../../../model/secret_versions.ts";
 const PARALLEL_COMPARISONS = 8;
 
 /** A secret of a fleet file, with its value. */
-export type FleetSecret = WantedSecret & Pick<ListedSecret, "place">;
+export type FleetSecret = WantedSecret & Pick<ListedSecret, "place"> & {
+  /** Why the value is missing, if that is an error only once the command is known to need it. */
+  readonly failure?: UsageError | undefined;
+};
 
 /** How the secrets are printed that are unchanged, and on all their members. */
 type RoutineLines = "each" | "shared" | "none";
@@ -206,21 +214,27 @@ function listCompanions(
   };
 }
 
-/** Reads the values. A dry run goes on without one that is missing. Raises `UsageError`. */
+/**
+ * Reads the values. A dry run goes on without one that is missing. So does a command that signs a `fleetFile`, since
+ * its key may be limited to other members. Raises `UsageError`.
+ */
 export async function readFleetSecrets(
   context: ContextWith<"dryRun">,
   listed: readonly ListedSecret[],
   fleetFile?: string,
 ): Promise<FleetSecret[]> {
-  const { dryRun } = context.settings;
+  const { dryRun, signKeyFile } = context.settings;
+  const mayBeLimited = fleetFile !== undefined && signKeyFile !== undefined;
   const secrets: FleetSecret[] = [];
   for (const { name, place, target, ...source } of listed) {
+    let failure: UsageError | undefined;
     const value = await withSource(place, () => readSource(context, source)).catch((error) => {
-      if (!dryRun || !(error instanceof UsageError)) throw error;
-      warn(context, error.message);
+      if (!(dryRun || mayBeLimited) || !(error instanceof UsageError)) throw error;
+      if (dryRun) warn(context, error.message);
+      else failure = error;
       return undefined;
     });
-    secrets.push({ name, place, target, value, fleetFile });
+    secrets.push({ name, place, target, value, fleetFile, failure });
   }
   return secrets;
 }
@@ -244,9 +258,27 @@ export async function planFleetSecrets(
   const existing = (await askSecrets(context)).filter(({ target }) => target !== undefined);
   const writes: SecretPlan[] = [];
   const counters = new Map<string, Promise<number>>();
-  const plan = async (each: FleetSecret) => {
+  let survey: Promise<KeySurvey | undefined> | undefined;
+  const isOutsideLimit = async (entry: Entry) => {
+    if (!needsSignature(entry, signer)) return false;
+    survey ??= askForKeys(context);
+    const keys = await survey;
+    return !!keys &&
+      listLimits(keys, signer!.key.publicKey).some((it) => !isEntryWithin(entry, it));
+  };
+  const plan = async ({ failure, ...each }: FleetSecret) => {
     const present = existing.find(({ name }) => name === each.name);
     const current = await readSecretEntry(context, each.name);
+    if (
+      present && hasTarget(present, each.target) && current.entry &&
+      await isOutsideLimit(current.entry)
+    ) {
+      // The members let such a key neither compare nor set it.
+      if (each.value === undefined) return [];
+      warn(context, `secret ${each.name} is outside the limit of the key, so it keeps its value`);
+      return [];
+    }
+    if (failure !== undefined) throw failure;
     const facts = { members, present, current, counters };
     return await withSource(each.place, () => {
       checkTarget(context, each, facts);
@@ -254,7 +286,8 @@ export async function planFleetSecrets(
     });
   };
   for (let start = 0; start < wanted.length; start += PARALLEL_COMPARISONS) {
-    writes.push(...await Promise.all(wanted.slice(start, start + PARALLEL_COMPARISONS).map(plan)));
+    const some = await Promise.all(wanted.slice(start, start + PARALLEL_COMPARISONS).map(plan));
+    writes.push(...some.flat());
   }
   // A removed value cannot be recovered, so prune only the secrets that a fleet file has set.
   const pruned = existing.filter(({ name, fleetFile }) =>
