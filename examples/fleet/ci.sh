@@ -3,6 +3,12 @@
 #
 # Usage: ci.sh plan|deploy [FLAG...]
 #
+# A job that releases adds a flag such as "-var tag=1.2". The cluster keeps that value, so the other
+# jobs need not know it.
+#
+# -prune removes only what this fleet file has deployed. If the cluster has a second fleet file,
+# give each one a "name".
+#
 # Environment variables:
 #   TOKEN        the access token
 #   CA           the certificate of the daemon (optional)

@@ -15,7 +15,8 @@ export type FileKind = "fleet" | "role";
  */
 export interface VariableOverride extends Readonly<Partial<Record<FileKind, string | undefined>>> {
   readonly name: string;
-  readonly value: string;
+  /** Absent for a credential of a download, which no member may get. */
+  readonly value?: string | undefined;
 }
 
 const DIGEST = optional(text({ max: 64 }));
@@ -23,14 +24,14 @@ const DIGEST = optional(text({ max: 64 }));
 /** The overrides in a definition. */
 export const VARIABLE_OVERRIDES: Codec<readonly VariableOverride[]> = list(row<VariableOverride>({
   name: text({ max: PATH_MAX_BYTES }),
-  value: text({ max: BATCH_BODY_MAX_BYTES }),
+  value: optional(text({ max: BATCH_BODY_MAX_BYTES })),
   fleet: DIGEST,
   role: DIGEST,
 }));
 
 /** An override as a token without `admin` gets it. A digest would confirm a guess, so it has none. */
-export function hideOverride({ name }: VariableOverride): VariableOverride {
-  return { name, value: "" };
+export function hideOverride({ name, value }: VariableOverride): VariableOverride {
+  return { name, value: value && "" };
 }
 
 /** The overrides that differ, as lines of a diff without their values. To learn a file's value is no change. */

@@ -222,14 +222,17 @@ Deno.test("a usage error on one cluster sends nothing to any", async () => {
   assertEquals([partial.status, (await gcheck("status wbe")).status], [3, 2]);
 });
 
-Deno.test("a variable that only the second cluster was given must not be omitted", async () => {
+Deno.test("each cluster keeps its own value of a variable", async () => {
   using sites = await twoClusters();
   const file = { defaults: { db: "a" }, disk: { ...check("disk").disk, title: "{{vars.db}}" } };
   const add = "schedule add base -file c.json -every 1m -var db=b";
   assertEquals((await sites.us[0].gcheck(add, { file })).status, 0);
-  const { stderr } = await sites.gcheck("apply fleet.json", fleet(file))
-    .catch((error) => ({ stderr: `${error}` }));
-  assertMatch(stderr, /us: .*repeat -var db=/);
+  await sites.gcheck("apply fleet.json", fleet(file));
+  const titles = [];
+  for (const [member] of [sites.eu, sites.us]) {
+    titles.push(/title: (\w+)/.exec((await member.gcheck("schedule show base")).stdout)[1]);
+  }
+  assertEquals(titles, ["a", "b"]);
 });
 
 Deno.test("apply shows an equal change once, and tries it on one cluster after the other", async () => {

@@ -50,7 +50,7 @@ import { subscribeMounted } from "./subscriptions.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
 import { type FileAccess, filesAt } from "./paths.ts";
 import { passwordWarnings } from "../../../model/passwords.ts";
-import { hasSource, withoutSource, withSources } from "./sources.ts";
+import { hasSource, isInCredential, withoutSource, withSources } from "./sources.ts";
 import { findBrokenScripts } from "./script_header.ts";
 import { namesTemplate, withTemplates } from "./templates.ts";
 import { findUnrenderedName } from "./unrendered_names.ts";
@@ -98,6 +98,8 @@ export interface GivenVariables {
   listValues(): VariableValue[];
   /** Once all is loaded: the value that the files have for a variable, as it is written, without the `overrides`. */
   findOwnValue(name: string): VariableValue | undefined;
+  /** Once all is loaded: as `isInCredential`. */
+  isCredential(name: string, value: string): boolean;
 }
 
 /**
@@ -145,6 +147,7 @@ async function loaded(asked: LoadOptions, access: FileAccess): Promise<Loader> {
     used: loader.usedVariables,
     listValues: () => loader.listValues(),
     findOwnValue: (name) => loader.findOwnValue(name, ownValues),
+    isCredential: (name, value) => loader.isCredential(name, value),
   });
   for (const path of options.paths) {
     const files = await filesAt(path, access);
@@ -348,13 +351,20 @@ class Loader {
 
   listValues(): VariableValue[] {
     const scopes = [...this.#files.scopes, this.#given].map(({ written }) => written);
-    return listUsedValues(scopes, { used: this.usedVariables, secret: this.#listSecretNames() });
+    return listUsedValues(scopes, { used: this.usedVariables, secret: this.#listSecretNames() })
+      .map((it) =>
+        it.shown && this.isCredential(it.name, it.shown) ? { ...it, shown: undefined } : it
+      );
   }
 
   findOwnValue(name: string, given: Variables): VariableValue | undefined {
     const defaults = readWrittenDefaults(this.#roots.slice(this.#variableRoots));
     const names = { used: new Set([name]), secret: this.#listSecretNames() };
     return listUsedValues([mergeVariables([defaults, given])], names)[0];
+  }
+
+  isCredential(name: string, value: string): boolean {
+    return isInCredential([...this.#makers.keys()], name, value);
   }
 
   #listSecretNames(): Set<string> {

@@ -2,11 +2,14 @@
  * Reads the local files and the downloads that checks name as their `source`.
  * @module
  */
+import { unescape } from "node:querystring";
 import { dirname, isAbsolute, join } from "@std/path";
 import { HostError, UnreadableError, UsageError } from "../../../base/errors.ts";
 import type { Check, FieldValue, Probed } from "../../../model/check.ts";
 import type { FileAccess } from "./paths.ts";
 import { type ArtifactName, listArtifacts, timeToCompare } from "../../../model/artifact.ts";
+import { isPasswordName } from "../../../model/passwords.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
 import { checkType } from "../../registry.ts";
 import { SOURCE } from "../../fields/url_source.ts";
 
@@ -82,6 +85,35 @@ export async function withSources(
   };
   const [artifact] = listArtifacts([whole]);
   return artifact ? { timeoutMs: timeToCompare(artifact), ...whole } : whole;
+}
+
+/** A shorter text is in a credential by chance too often. */
+const CREDENTIAL_MIN_LENGTH = 8;
+
+/**
+ * Whether the value of a variable is a credential of a download, is part of one, or contains one. Only the client
+ * needs such a value.
+ */
+export function isInCredential(checks: readonly Check[], name: string, value: string): boolean {
+  const isPart = (part: string, whole: string) =>
+    whole.includes(part) && (part.length >= CREDENTIAL_MIN_LENGTH || isPasswordName(name));
+  return checks.flatMap(listCredentials)
+    .some((each) => each === value || isPart(value, each) || isPart(each, value));
+}
+
+function listCredentials({ fields, onlyIf }: Check): string[] {
+  const sources = [fields.source, onlyIf?.type === "check" ? onlyIf.check.fields.source : null];
+  return sources.flatMap((source) => {
+    if (source === undefined || !isObject(source)) return [];
+    const { url, headers = null } = source;
+    const { username, password, searchParams = [] } = URL.parse(String(url)) ?? {};
+    const inQuery = [...searchParams].filter(([key]) => isPasswordName(key) || /sig/i.test(key));
+    return [
+      ...[password || username || ""].flatMap((text) => [text, unescape(text)]),
+      ...inQuery.map(([, text]) => text),
+      ...isObject(headers) ? Object.values(headers).map(String) : [],
+    ].filter((text) => text !== "");
+  });
 }
 
 /** Whether a check, or its `only_if`, has a source. */

@@ -4,6 +4,7 @@
  * Invariants:
  * - A stored value stays until a flag replaces it, `-unset-var` names it, or the file's own value changes. It also
  *   stays while the file has no value or no use for it, so that the revert of such a commit finds it again.
+ * - Of a credential of a download, only the name is stored.
  * - A flag that changes nothing is not stored by itself, and so gives the schedule no new version.
  * - A value that cannot be read is never replaced by that of the file. A command that needs it names the flag. A
  *   dry run of a token that may not read it compares what does not depend on it.
@@ -73,7 +74,6 @@ export class OverrideChoice {
     const { stored, given, kind } = this.#request;
     const { unsetVariables: unset = [] } = this.#context.settings;
     this.#staying = stored.known.filter(({ name }) => !unset.includes(name));
-    const unknown = stored.unknown.filter((it) => !unset.includes(it) && !Object.hasOwn(given, it));
     if (this.#staying.length > 0) {
       const values = { ...toValues(this.#staying), ...given };
       const { variables } = await this.#tryLoad(values, { isOffline: true });
@@ -83,6 +83,9 @@ export class OverrideChoice {
       });
     }
     this.values = { ...toValues(this.#staying), ...given };
+    const credentials = this.#staying.filter(({ value }) => value === undefined);
+    const unknown = [...stored.unknown, ...credentials.map(({ name }) => name)]
+      .filter((it) => !unset.includes(it) && !Object.hasOwn(given, it));
     if (unknown.length > 0) await this.#doWithout(unknown);
   }
 
@@ -105,7 +108,8 @@ export class OverrideChoice {
       const isOfFleet = earlier === undefined && setByFleet.includes(name);
       const deployed = isOfFleet ? await stored.readDeployedValues() : undefined;
       const fleet = deployed?.find((it) => it.name === name)?.digest;
-      flags.push(withOwn({ fleet, ...earlier, name, value }));
+      const isCredential = variables!.isCredential(name, value);
+      flags.push(withOwn({ fleet, ...earlier, name, value: isCredential ? undefined : value }));
     }
     const all = [...staying.filter(({ name }) => !flags.some((it) => it.name === name)), ...flags]
       .sort((a, b) => a.name < b.name ? -1 : 1);
@@ -136,7 +140,7 @@ export class OverrideChoice {
     const needed = unknown.filter((each) => variables?.used.has(each));
     if (needed.length === 0 || (!stored.isHidden && this.#isStored(checks))) return;
     if (stored.isForbidden && this.#context.settings.dryRun) return await this.#useSamples(needed);
-    const why = stored.isForbidden ? "only admin reads" : "an earlier release has not stored";
+    const why = stored.isForbidden ? "only admin reads" : "are not stored";
     throw new UsageError(
       `schedule ${name} was deployed with values of -var that ${why}: ${adviseFlags(needed)}; ` +
         "nothing was sent",
@@ -187,5 +191,7 @@ export async function tryLoad(
 }
 
 function toValues(overrides: readonly VariableOverride[]): TextValues {
-  return Object.fromEntries(overrides.map(({ name, value }) => [name, value]));
+  return Object.fromEntries(
+    overrides.flatMap(({ name, value }) => value === undefined ? [] : [[name, value]]),
+  );
 }

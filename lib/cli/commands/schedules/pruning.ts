@@ -10,6 +10,7 @@ import { join } from "@std/path";
 import { targetText } from "../../../model/views/text/batch_status.ts";
 import type { ScheduleInfo, ScheduleOrigin } from "../../../model/views/schedule_model.ts";
 import { diffChecks } from "../../../operations/schedules/difference.ts";
+import { listLeftBehind } from "../../left_behind.ts";
 import { warn } from "../../safety_checks.ts";
 import type { ContextWith } from "../context.ts";
 import { type FileOrigin, hasSamePath } from "./origins.ts";
@@ -75,8 +76,12 @@ export function isSameFleetFile(recorded: string, { path }: FileOrigin): boolean
   return one!.endsWith(other!) || other!.endsWith(one!);
 }
 
+/** Whether a new schedule has the target of an old one, and its checks or all that it manages. */
 function isRenamed({ versions: { present: old } }: Stored, { versions, next }: Plan): boolean {
-  return !!old && !versions.present && !!next.present &&
-    targetText(old.target) === targetText(next.present.target) &&
-    diffChecks(old.checks, next.present.checks).length === 0;
+  if (old === undefined || next.present === undefined || versions.present) return false;
+  const { target, checks } = next.present;
+  if (targetText(old.target) !== targetText(target)) return false;
+  return listLeftBehind(old.checks, []).length > 0
+    ? listLeftBehind(old.checks, checks).length === 0
+    : diffChecks(old.checks, checks).length === 0;
 }

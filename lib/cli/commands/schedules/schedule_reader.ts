@@ -90,7 +90,7 @@ export async function readSchedule(
   const overrides = await choice.listOverrides(draft.checks, variables);
   const { hidden, uncompared } = choice;
   if (hidden.length > 0) warnOfHidden(context, name, choice);
-  const keptNames = [...overrides.map((it) => it.name), ...hidden]
+  const keptNames = [...overrides.flatMap((it) => it.value === undefined ? [] : it.name), ...hidden]
     .filter((each) => !Object.hasOwn(given, each));
   return {
     context,

@@ -68,10 +68,11 @@ export async function readOverrides(
   };
   const found = { definition, isHidden, readDeployedValues };
   // An earlier release has recorded the names in the origin, and the values for its plans.
-  const names = definition.overrides?.map((it) => it.name) ??
+  const names = definition.overrides?.flatMap((it) => it.value === undefined ? [] : it.name) ??
     findRecordedOrigin(cluster, name)?.overridden ?? [];
-  if (isHidden || names.length === 0) return { ...found, isForbidden, known: [], unknown: names };
+  if (isHidden) return { ...found, isForbidden, known: [], unknown: names };
   if (definition.overrides === undefined) {
+    if (names.length === 0) return { ...NO_OVERRIDES, ...found };
     return { ...found, ...recoverOverrides(names, await readDeployedValues()), isForbidden };
   }
   const needed = names.filter((each) => !replaced.includes(each));

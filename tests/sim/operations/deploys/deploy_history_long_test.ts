@@ -157,10 +157,7 @@ Deno.test("likely mistakes are named, and a fleet file with a name prunes only i
   files["a.json"] = { conf: managed("/srv/conf", "{{vars.workers | default '2'}}") };
   files["b.json"] = files["a.json"];
   await run("deploy a.json -nodes n0 -var workers=16");
-  assertMatch(
-    await run("deploy a.json -force"),
-    /last changed by [^]*not given now: repeat -var workers=/,
-  );
+  assertMatch(await run("deploy a.json -var workers=8"), /last changed by /);
   assertMatch(
     await run("plan other/a.json -every 1m"),
     /replaces schedule a, which came from another file: a.json/,
@@ -173,7 +170,7 @@ Deno.test("likely mistakes are named, and a fleet file with a name prunes only i
   files["staging.json"] = fleet(undefined, "b");
   assertMatch(
     await run("plan staging.json -prune"),
-    /-prune removes schedule a, which came from another file/,
+    /-prune keeps schedule a, which this file has not deployed/,
   );
   files["c.json"] = check("ok");
   files["d.json"] = check("ok");

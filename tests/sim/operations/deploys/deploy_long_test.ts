@@ -174,7 +174,7 @@ Deno.test("a role keeps the settings of its schedule, and a terminal is asked", 
     [await show("web"), lab.texts("/srv/motd")],
     [[["n1"], 300_000, 7, 2], [undefined, "a"]],
   );
-  await run("deploy web.json -every 1h -force");
+  await run("deploy web.json -every 1h -unset-var text");
   assertEquals(
     [await show("web"), lab.texts("/srv/motd")],
     [[["n1"], 3_600_000, 7, 1], [undefined, "none"]],

@@ -1,5 +1,7 @@
 /** A value of `-var` stays in its schedule: until when, who reads it, and from which entries it is taken. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { HostError } from "../../../../lib/base/errors.ts";
+import { loadChecks } from "../../../../lib/checks/language/files/load.ts";
 import { decodeVersions, encodeVersions } from "../../../../lib/operations/schedules/versions.ts";
 import { check } from "../../simulator/daemons.ts";
 import { fleetOf, managed } from "../deploys/deploy_lab.ts";
@@ -193,4 +195,40 @@ Deno.test("the value of an earlier release is recovered, or else its flag is nam
   await secret.run(`${DEPLOY} -var tag=1.1`);
   await secret.run(DEPLOY);
   assertEquals(secret.tag(), "1.1");
+});
+
+Deno.test("a credential of a download reaches no member, and a change that needs it names its flag", async () => {
+  const token = "a-long-credential";
+  const sha256 = "0".repeat(64);
+  using team = await startTeam();
+  const { files, run } = team;
+  const read = (path) =>
+    Promise.resolve(new TextEncoder().encode(JSON.stringify(files[path.split("/").at(-1)])));
+  const download = (source) =>
+    JSON.stringify(source).includes(token)
+      ? Promise.resolve(new TextEncoder().encode("program"))
+      : Promise.reject(new HostError("status 401"));
+  const access = { read, download, list: () => Promise.resolve(undefined) };
+  const options = { context: { loadChecks: (each) => loadChecks(each, access) } };
+  files["fleet.json"] = fleetOf({ app: { target: "role=web", var: { pass: "none" } } });
+  for (
+    const source of [
+      { url: "https://example.com/{{vars.tag}}", headers: { "X-Access": "Bearer {{vars.pass}}" } },
+      { url: "https://ci:{{vars.pass}}@example.com/{{vars.tag}}" },
+      { url: "https://example.com/app?version={{vars.tag}}&token={{vars.pass}}" },
+    ]
+  ) {
+    const { content: _, ...fields } = managed("/srv/program", "");
+    files["app.json"] = { program: { ...fields, source: { ...source, sha256 } }, ...app() };
+    await run(`${DEPLOY} -var tag=1.1 -var pass=${token}`, 0, options);
+    const { counter } = team.findEntry("app");
+    await run(`${DEPLOY} -var pass=${token}`, 0, options);
+    assertEquals([team.read("/srv/app"), team.findEntry("app").counter], ["1.1", counter]);
+    assertMatch(await run(DEPLOY, 2, options), /are not stored: give -var pass=VALUE/);
+    const entries = team.world.daemons[0].daemon.replication.listOperatorEntries();
+    assertNotMatch(
+      entries.map(({ content }) => new TextDecoder().decode(content)).join(),
+      RegExp(token),
+    );
+  }
 });

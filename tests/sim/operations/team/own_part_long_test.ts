@@ -39,11 +39,11 @@ Deno.test("a limited key releases beside an unchanged schedule and secret, and c
     );
     assertEquals([read("/srv/app"), findEntry("db").hash], [`r${index}`, hash]);
   }
-  await run(`rollback ${as("ci")}`);
+  await run(`rollback app ${as("ci")}`);
   assertEquals(read("/srv/app"), "r1");
   assertMatch(await run(`deploy fleet.json ${as("bo")}`, 2), /password/);
   files["db.json"] = role("db", "two");
-  assertMatch(await run(`deploy fleet.json -var tag=9 ${as("ci")}`, 1), /limited.*schedule db/);
+  assertMatch(await run(`deploy fleet.json -var tag=9 ${as("ci")}`, 4), /limited to "role=web"/);
   assertEquals(read("/srv/app"), "r1");
 });
 
