@@ -5,6 +5,7 @@
 import { withChangeOrder } from "../../model/change_groups.ts";
 import { type Check, type CheckResult, isSuccess } from "../../model/check.ts";
 import { dependencyOrder } from "../../model/dependencies.ts";
+import { isChangingCommand } from "../effects.ts";
 import {
   followsUpgrade,
   isUpgradeStep,
@@ -124,6 +125,10 @@ export class ActiveRun implements Disposable {
 
     const earlier = this.#earlier.get(check.name);
     const result = earlier ?? await this.#decide(task);
+    const hasActed = result?.action !== undefined && result.action.end.type !== "refused";
+    if (this.#run.mode === "repair" && (hasActed || isChangingCommand(check))) {
+      task.pipeline.failures.forget();
+    }
     // Tools such as systemd review written files together. The last writer runs the review, while it has its locks.
     const dueReviews = this.#reviews.finish(check.name, result);
     if (dueReviews !== undefined) await dueReviews;

@@ -23,6 +23,7 @@ import { runRecordedCommand } from "./actions/recorded_command.ts";
 import { actionRefusal, checkProblem } from "./authorize.ts";
 import { findUnfinished, withUnfinished } from "./change/unfinished.ts";
 import { withDifferences } from "./file_texts.ts";
+import type { Haste } from "./known_failures.ts";
 import { hasRecentLists, renewSharedLists } from "./package_lists.ts";
 import { resolvePlan } from "./package_preview.ts";
 import { makePlan, previewAction } from "./planning.ts";
@@ -115,8 +116,8 @@ function withWitness(task: Task): CheckType {
 }
 
 /** Runs only the probe of a check, without waiting for dependencies or changing the task. Never rejects. */
-export async function probeOnly(original: Task): Promise<Outcome> {
-  const task = { ...original };
+export async function probeOnly(original: Task, haste?: Haste): Promise<Outcome> {
+  const task = { ...original, run: { ...original.run, haste, overtaken: undefined } };
   using slot = task.pipeline.checkSlots.slot(task.run);
   const probe = { ...makeProbe(task, slot), mayRepeat: !isChangingCommand(task.check) };
   return await findProblem(task) ?? (await runProbe(task, probe, "probe")).found!.outcome;
@@ -189,9 +190,11 @@ async function runProbe(task: Task, probe: Probe, mode: Run["mode"]): Promise<Pr
     if (!await probe.slot.take(stopping)) return ended(stopped(task));
   }
   task.hasRunCommand = false;
+  // A repair or its preview needs a probe of its own.
+  const mayHurry = !isChange && (mode === "probe" || !mayAct(task));
   const found = turn && isRecordedCommand(check)
     ? await runRecordedCommand(task, probe)
-    : await prober.probe(probe);
+    : await task.pipeline.failures.probe(probe, mayHurry ? task.run : {});
   if (found.outcome.status !== "skipped" || !task.hasRunCommand) return { hasProbed: true, found };
   const reason = `interrupted after its command had started: ${found.outcome.reason}`;
   return { found: { ...found, outcome: { status: "error", reason } } };

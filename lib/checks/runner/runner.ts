@@ -18,6 +18,7 @@ import { commandResult } from "./actions/detached_command.ts";
 import { watchForeground } from "./actions/foreground.ts";
 import { Owed } from "./actions/owed.ts";
 import { ActiveRun } from "./active_run.ts";
+import { KnownFailures } from "./known_failures.ts";
 import { checkProblem } from "./authorize.ts";
 import { UnendedChanges } from "./change/changes.ts";
 import { decideInterrupted } from "./change/interrupted.ts";
@@ -49,10 +50,12 @@ export class Runner {
   constructor(options: RunnerOptions) {
     const owed = new Owed(options.owedActions, options.serviceChanges);
     const shared = { ...options, owed, units: new Units(options), closing: this.#closing.signal };
+    const prober = new Prober(options);
     this.#pipeline = {
       ...shared,
       lostPeers: new BoundedMap({ max: LOCKOUTS_MAX }),
-      prober: new Prober(options),
+      prober,
+      failures: new KnownFailures(prober, options.clock),
       witnesses: new Witnesses(options.clock),
       secrets: new Secrets(options.readSecrets),
       checkSlots: new Slots({ count: options.maxParallel }),

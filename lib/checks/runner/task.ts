@@ -40,6 +40,7 @@ import type { RecordedService } from "./change/states.ts";
 import type { Units } from "./change/units.ts";
 import type { RepairPlan } from "../repairs/repair.ts";
 import type { CheckMemories } from "./check_memories.ts";
+import type { KnownFailures } from "./known_failures.ts";
 import type { TaskLocks } from "./locks.ts";
 import type { DetachedRunner } from "./actions/detached.ts";
 import type { ListMembers } from "./file_templates.ts";
@@ -97,6 +98,7 @@ export interface RunnerOptions extends Omit<UnendedChangesOptions, "closing" | "
 /** What all tasks of a node share. */
 export interface RunnerParts extends Omit<RunnerOptions, "detached"> {
   readonly prober: Prober;
+  readonly failures: KnownFailures;
   readonly witnesses: Witnesses;
   readonly secrets: Secrets;
   /** Checks have their own concurrency limit, so that hanging actions cannot delay them. */

@@ -9,6 +9,7 @@ import type { NamedVersion } from "../../model/secret_versions.ts";
 import type { RecordedService } from "./change/states.ts";
 import type { Gate } from "./gate.ts";
 import type { SpannedReason } from "../../model/private_span.ts";
+import type { ProbeUrgency } from "./known_failures.ts";
 
 /** What the audit log records of one check of a run. */
 export type RunAuditEntry =
@@ -77,7 +78,7 @@ export interface Examination {
 }
 
 /** The circumstances of a run. `local-check` needs none of them. */
-export interface RunContext {
+export interface RunContext extends ProbeUrgency {
   /** `GOSSIPCHECK_BATCH` of the commands, and part of the ids of the actions. */
   readonly id?: string;
   /** The name of its schedule; absent for a batch. */

@@ -24,6 +24,7 @@ import type { ResumableRun } from "../journal/interrupted.ts";
 import { ANNOUNCE_TIMEOUT_MS } from "../../base/limits.ts";
 import { Gate } from "../../checks/runner/gate.ts";
 import { isPlainReboot } from "../../checks/runner/actions/reboots.ts";
+import { BASELINE } from "../../checks/runner/known_failures.ts";
 import type { Runner } from "../../checks/runner/runner.ts";
 import type { Run, RunContext } from "../../checks/runner/types.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
@@ -124,6 +125,7 @@ export class BatchRuns {
           mode,
           showsFiles,
           isRollback: () => body.type === "dry_run" && body.isRollback === true,
+          haste: isPlan ? BASELINE : undefined,
           usesWitnesses: isPlan || isFolderCopy(body.checks, batch.sender),
         } as const;
         const work = async (hooks?: Pick<Run, "beforeAction">): Promise<Report | undefined> => {

@@ -37,8 +37,11 @@ export interface HealthSource {
   readonly target: Target | undefined;
   /** If `schedule` names several schedules: each of them that applies to this node. */
   readonly parts?: readonly HealthSource[];
-  /** Runs the schedule on this node. Resolves with the problem, if there is one. */
-  check(): Promise<string | undefined>;
+  /**
+   * Runs the schedule on this node. Resolves with the problem, if there is one. With `isUrgent`, a check that has
+   * failed its last run gets no retries.
+   */
+  check(options?: { readonly isUrgent: boolean }): Promise<string | undefined>;
 }
 
 /** Why a member must not go out of service. */
@@ -214,7 +217,7 @@ export class ServiceGuard implements ServiceLock {
     );
     if (changing === undefined && targeted.length === 0) return undefined;
     // If this member is unhealthy too, taking it out of service loses nothing.
-    if (await health.check() !== undefined) return undefined;
+    if (await health.check({ isUrgent: true }) !== undefined) return undefined;
     const reason = `no other member of the target is healthy by schedule ${health.schedule}`;
     if (changing !== undefined) {
       return {

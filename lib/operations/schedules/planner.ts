@@ -62,6 +62,8 @@ export class Planner {
   #nextRunAtMs: number | undefined;
   /** Present while `runNow` waits for a run to start. */
   #runNowResult: PromiseWithResolvers<ScheduleRan | undefined> | undefined;
+  /** Whether all callers of that `runNow` have set `isUrgent`. */
+  #isUrgent = false;
 
   /** Plans the first run, and ends the repairs of an earlier session. */
   constructor(name: string, host: PlannerHost) {
@@ -98,9 +100,11 @@ export class Planner {
 
   /**
    * Starts a run as soon as the current run is published. Resolves with its results; with undefined if the
-   * schedule no longer runs here. For a cron schedule, this run has no actions.
+   * schedule no longer runs here. For a cron schedule, this run has no actions. `isUrgent` is as in `RunOptions`.
    */
-  runNow(): Promise<ScheduleRan | undefined> {
+  runNow({ isUrgent = false } = {}): Promise<ScheduleRan | undefined> {
+    this.#isUrgent = isUrgent && (this.#isUrgent || this.#runNowResult === undefined);
+    if (this.#isUrgent) this.#runs.overtake();
     this.#runNowResult ??= Promise.withResolvers();
     const { promise } = this.#runNowResult;
     this.update();
@@ -134,6 +138,7 @@ export class Planner {
     if (this.#due !== "asked") this.#due = due ?? this.#due;
     const { active, clock, spreadMs } = this.#host;
     const schedule = active(this.#name);
+    this.#runs.overtakeIfOutdated();
     this.#disarm();
     this.#nextRunAtMs = undefined;
     if (schedule === undefined) {
@@ -214,8 +219,9 @@ export class Planner {
     const startMs = clock.wallMs();
     this.#isRunning = true;
     const urgent = this.#runNowResult;
+    const isUrgent = urgent !== undefined && this.#isUrgent;
     this.#runNowResult = undefined;
-    void this.#runs.start(schedule, options).then((ran) => {
+    void this.#runs.start(schedule, { ...options, isUrgent }).then((ran) => {
       urgent?.resolve(ran);
       if (ran && !options.probesOnly) this.#host.missed.noteRun(this.#name);
       this.#isRunning = false;

@@ -28,6 +28,7 @@ import { RunProgress, UndecidedChecks } from "./run_progress.ts";
 import { recoverRepairs, type RunHost, ScheduledRun } from "./scheduled_run.ts";
 import { RunSecrets, SecretWait, type SecretWaitHost } from "./secret_wait.ts";
 import { type LeaseUser, type RetainedLease, SharedLease } from "./shared_lease.ts";
+import { runsAtOnce } from "./timing.ts";
 
 /** A run waits this long for its repairs before it is published without them. */
 const REPAIR_WAIT_MS = 500;
@@ -60,6 +61,8 @@ export interface RunOptions {
   readonly probesOnly?: boolean;
   /** Whether an operator has asked for the run. It then probes every check. */
   readonly isAsked?: boolean;
+  /** Whether a change waits for the run. A check that has failed its last run then gets no retries. */
+  readonly isUrgent?: boolean;
 }
 
 /** The runs of the schedule with one name, through all its versions. */
@@ -77,6 +80,8 @@ export class Runs {
   #keptResults: readonly CheckResult[] | undefined;
   #isRecovered = false;
   #last: RunProgress | undefined;
+  /** Ends the wait of the last run for the checks that had already failed. */
+  #overtaking: AbortController | undefined;
   /** The entry of the last run that has ended. */
   #triedEntry: Schedule["entry"] | undefined;
   /** The secrets of the last run. */
@@ -161,11 +166,22 @@ export class Runs {
    */
   start(
     schedule: Schedule,
-    { lease = this.leaseUser(schedule), probesOnly = false, isAsked = false }: RunOptions = {},
+    { lease = this.leaseUser(schedule), probesOnly = false, isAsked = false, isUrgent = false }:
+      RunOptions = {},
   ): Promise<ScheduleRan | undefined> {
     return new Promise((resolve) =>
-      this.#track(this.#run(schedule, { lease, probesOnly, isAsked }, resolve))
+      this.#track(this.#run(schedule, { lease, probesOnly, isAsked, isUrgent }, resolve))
     );
+  }
+
+  /** Lets the last run end without the checks that had already failed, so that the next one can start. */
+  overtake(): void {
+    this.#overtaking?.abort();
+  }
+
+  /** As `overtake`, if the last run belongs to a version that was replaced. */
+  overtakeIfOutdated(): void {
+    if (this.#last?.schedule.entry !== this.#host.catalog.get(this.#name)?.entry) this.overtake();
   }
 
   /** Resolves with a refusal if this node could not drain itself for a repair now. */
@@ -221,6 +237,8 @@ export class Runs {
     const start = { atMs, isBooting, catchUp: this.#host.startPhase.pending, probesOnly };
     const run = new RunProgress(schedule, { ...start, ...shared });
     this.#last = run;
+    // The command of a job or a cron schedule must not overlap with its next run.
+    this.#overtaking = runsAtOnce(schedule.definition) ? new AbortController() : undefined;
     const publication = new Publication(run, timers, () => {
       if (run === this.#last) run.durationMs = Math.round(clock.nowMs() - startMs);
       onPublished(this.#publish());
@@ -239,7 +257,7 @@ export class Runs {
   /** Connects the pipeline of a run with its state. */
   #prepare(
     run: RunProgress,
-    { lease, probesOnly, isAsked, secrets }: Required<RunOptions> & {
+    { lease, probesOnly, isAsked, isUrgent, secrets }: Required<RunOptions> & {
       readonly secrets: RunSecrets;
     },
     publication: Publication,
@@ -255,6 +273,8 @@ export class Runs {
       secrets,
       isBooting: run.isBooting,
       usesWitnesses: !isAsked,
+      haste: isUrgent ? {} : undefined,
+      overtaken: this.#overtaking?.signal,
       hasSucceeded: (name) => run.hasSucceeded(name),
       onRepair,
       onWait: (found) => {

@@ -12,7 +12,16 @@ import { healthProblem } from "../../model/views/schedule_model.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { ServingMemory, withoutFollowed, withoutTolerated } from "./serving_memory.ts";
 import { Planner } from "./planner.ts";
+import type { Haste } from "../../checks/runner/known_failures.ts";
 import type { ProbedChecks } from "./probe_run.ts";
+
+/** Who asks for the health of this node. */
+export interface HealthQuestion {
+  /** The schedule whose repairs the answer is to verify. */
+  readonly repaired?: string | undefined;
+  /** Set if a change waits for the answer. A check that has failed its last run then gets no retries. */
+  readonly isUrgent?: boolean;
+}
 
 /** What `ScheduleHealth` needs from the scheduler. */
 export interface ScheduleHealthHost {
@@ -21,9 +30,13 @@ export interface ScheduleHealthHost {
   /** A schedule, if it targets this node. */
   readonly active: (name: string) => Schedule | undefined;
   /** As `Planner.runNow`. */
-  readonly runNow: (name: string) => ReturnType<Planner["runNow"]>;
+  readonly runNow: (name: string, options: HealthQuestion) => ReturnType<Planner["runNow"]>;
   /** As `probeChecks`. */
-  readonly probe: (schedule: Schedule, checks: readonly Check[]) => Promise<ProbedChecks>;
+  readonly probe: (
+    schedule: Schedule,
+    checks: readonly Check[],
+    haste?: Haste,
+  ) => Promise<ProbedChecks>;
   /** Whether an operator has accepted the failure of a check on this node. */
   readonly isAccepted: ((schedule: string, check: string) => boolean) | undefined;
   /** Whether the deployment of the schedule `repaired` tolerates the failure of a check. */
@@ -50,10 +63,10 @@ export class ScheduleHealth {
   }
 
   /** Runs the schedules that `healthy` names now. Resolves with the health problem, if any. */
-  async check(healthy: string, repaired?: string): Promise<string | undefined> {
+  async check(healthy: string, question: HealthQuestion = {}): Promise<string | undefined> {
     const own = this.#listActive(healthy);
     if (own.length === 0) return this.whyNotRun(healthy);
-    const problems = await Promise.all(own.map(({ name }) => this.#checkOne(name, repaired)));
+    const problems = await Promise.all(own.map(({ name }) => this.#checkOne(name, question)));
     return problems.find((problem) => problem !== undefined);
   }
 
@@ -78,8 +91,9 @@ export class ScheduleHealth {
     return healthSchedules(healthy).flatMap((name) => this.#host.active(name) ?? []);
   }
 
-  async #checkOne(name: string, repaired?: string): Promise<string | undefined> {
-    const ran = this.whyNotRun(name) === undefined && await this.#host.runNow(name);
+  async #checkOne(name: string, question: HealthQuestion): Promise<string | undefined> {
+    const { repaired } = question;
+    const ran = this.whyNotRun(name) === undefined && await this.#host.runNow(name, question);
     const schedule = this.#host.active(name);
     if (!ran || schedule === undefined) return this.whyNotRun(name) ?? "no run has ended";
     const { checks } = schedule.definition;
@@ -112,7 +126,7 @@ export class ScheduleHealth {
       !this.#host.isAccepted?.(name, check.name)
     );
     if (wanted.length === 0) return undefined;
-    const probed = await this.#host.probe(schedule, wanted);
+    const probed = await this.#host.probe(schedule, wanted, {});
     return healthProblem(probed.results, checks);
   }
 
@@ -135,7 +149,7 @@ export class ScheduleHealth {
           .filter((check) =>
             !serving.isNew(schedule, check.name) && !isAccepted?.(name, check.name)
           );
-        return (await probe(schedule, wanted)).results;
+        return (await probe(schedule, wanted, {})).results;
       }),
     );
     return answers.flat().some(({ outcome }) => outcome.status === "fail");
@@ -149,7 +163,7 @@ export class ScheduleHealth {
     return {
       schedule,
       target,
-      check: () => this.check(schedule, repaired),
+      check: (options) => this.check(schedule, { ...options, repaired }),
       ...(parts && { parts }),
     };
   }

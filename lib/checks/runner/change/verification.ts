@@ -10,6 +10,7 @@ import { embedReason } from "../../../model/private_span.ts";
 import { pause } from "../../../base/platform/on_abort.ts";
 import { isChangingCommand } from "../../effects.ts";
 import { probeOnly } from "../deciding.ts";
+import { BASELINE, type Haste } from "../known_failures.ts";
 import type { Task } from "../task.ts";
 
 /** The delay between two attempts. */
@@ -172,24 +173,24 @@ export class Verification {
   }
 
   /**
-   * Like `#listFailing`, with a second try for a health check that has passed earlier. One transient failure
+   * Like `#listFailing`, without the retries of the checks, but with a second try for a health check that has passed earlier. One transient failure
    * must not take it out of the baseline.
    */
   async #confirmFailing(): Promise<Map<string, string | undefined>> {
     const { run: { limits, isAccepted }, pipeline: { timers }, stopping } = this.#task;
-    const failing = await this.#listFailing();
+    const failing = await this.#listFailing(BASELINE);
     const isUnexpected = ([name, reason]: [string, string | undefined]) =>
       reason !== undefined && limits?.hasPassed(name) && !limits.isNew(name) && !isAccepted?.(name);
     const isDown = this.#group.services.keys().every((name) => failing.has(name));
     if (isDown || !failing.entries().some(isUnexpected)) return failing;
     await pause(RETRY_MS, timers, stopping);
     for (const name of failing.keys()) this.#outcomes.delete(name);
-    return await this.#listFailing();
+    return await this.#listFailing(BASELINE);
   }
 
   /** Runs the checks. Resolves with the reasons of those that are worse than a warning, by check name. */
-  async #listFailing(): Promise<Map<string, string | undefined>> {
-    const outcomes = await Promise.all(this.#names.map((name) => this.#probe(name)));
+  async #listFailing(haste?: Haste): Promise<Map<string, string | undefined>> {
+    const outcomes = await Promise.all(this.#names.map((name) => this.#probe(name, haste)));
     return new Map(this.#names.flatMap((name, index) => {
       const outcome = outcomes[index];
       const isMinor = this.#byName.get(name)!.severity === "warning";
@@ -200,16 +201,16 @@ export class Verification {
   }
 
   /** Runs a check once. Resolves with `undefined` if it must not run because a dependency has failed. */
-  #probe(name: string): Promise<Outcome | undefined> {
+  #probe(name: string, haste: Haste | undefined): Promise<Outcome | undefined> {
     const probe = async (check: Check | undefined): Promise<Outcome | undefined> => {
       if (check === undefined) return undefined;
       if (check.skip || isChangingCommand(check)) return { status: "pass" };
       for (const on of check.dependsOn?.filter((on) => !this.#group.members.has(on)) ?? []) {
-        const outcome = await this.#probe(on);
+        const outcome = await this.#probe(on, haste);
         if (outcome === undefined || !isSettled(outcome)) return undefined;
         if (outcome.status === "skipped") return outcome;
       }
-      return await probeOnly(await this.#run.taskOf(name));
+      return await probeOnly(await this.#run.taskOf(name), haste);
     };
     const outcome = this.#outcomes.get(name) ?? probe(this.#byName.get(name));
     this.#outcomes.set(name, outcome);

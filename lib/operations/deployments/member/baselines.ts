@@ -6,6 +6,7 @@ import { encodeMessage, tryDecode } from "../../../base/msgpack_codec.ts";
 import { readRecord, type Records } from "../../../base/platform/records.ts";
 import { checkType } from "../../../checks/registry.ts";
 import { wantsRunningService } from "../../../checks/repairs/restarts.ts";
+import { BASELINE, type Haste } from "../../../checks/runner/known_failures.ts";
 import { type CheckResult, isSuccess } from "../../../model/check.ts";
 import { findDeployment, type Schedule } from "../../schedules/catalog.ts";
 import { digestVersion } from "../../schedules/version_digest.ts";
@@ -106,8 +107,8 @@ export class Baselines {
     const runsAll = isChanged && isStep;
     const scope = { isWhole: isChanged, withWarnings: runsAll || withWarnings };
     const checks = runsAll ? definition.checks : selectJudged(schedule, scope);
-    const { results } = await this.#host.schedules.probe(schedule, checks);
-    const isLate = mayBreakAbsent(this.#record) && this.#record.steps.some(({ stages }) => stages);
+    const { results } = await this.#host.schedules.probe(schedule, checks, this.#haste);
+    const isLate = mayBreakAbsent(this.#record) && this.#hasBegun;
     const taken = makeBaseline(schedule, { ...scope, results }, this.#runs.of(name));
     const baseline = isLate ? { ...taken, isLate } : taken;
     this.#baselines.set(name, baseline);
@@ -129,7 +130,7 @@ export class Baselines {
     const failing = new Set(known.failing);
     const checks = selectJudged(schedule, { isWhole: known.isWhole, withWarnings: addsWarnings })
       .filter((check) => failing.has(check.name) || check.severity === "warning");
-    const { results } = await this.#host.schedules.probe(schedule, checks);
+    const { results } = await this.#host.schedules.probe(schedule, checks, this.#haste);
     this.notePasses(name, results);
     const warning = listWarned(results);
     // An old failure that has become a warning no longer exempts a failure.
@@ -183,6 +184,14 @@ export class Baselines {
     );
     const { to } = this.#record.steps[findStepIndex(this.#record, name)]!;
     return begun.length > 0 && !hasHadTurn && digestVersion(definition) !== to;
+  }
+
+  get #hasBegun(): boolean {
+    return this.#record.steps.some(({ stages }) => stages);
+  }
+
+  get #haste(): Haste {
+    return { ...BASELINE, isFresh: this.#hasBegun };
   }
 
   /** The record as it is now. */

@@ -9,6 +9,7 @@ import { findWaiting } from "../../../model/change_groups.ts";
 import { findCode } from "../../../model/outcome_code.ts";
 import { matchesTarget } from "../../../model/target.ts";
 import { findDeployment, type Schedule } from "../../schedules/catalog.ts";
+import type { ProbedChecks } from "../../schedules/probe_run.ts";
 import { hashCheck } from "../../schedules/repair_log.ts";
 import { runsAtOnce } from "../../schedules/timing.ts";
 import { type Deployment, findStepIndex, hasChanges, isIgnored, isOutside } from "../record.ts";
@@ -209,7 +210,7 @@ export class Inspector {
   /** Runs the checks of other hosts once. Unlike an inspection, it leaves no trace in later judgements. */
   async sight(schedule: Schedule): Promise<Sighting> {
     const checks = selectJudged(schedule, { isWhole: false, withWarnings: false });
-    const probed = await this.#host.schedules.probe(schedule, checks);
+    const probed = await this.#probe(schedule, checks, false);
     const results = probed.results.filter((result) => !isUnaudited(result));
     const found = this.judge(schedule, results, { hasRepaired: false });
     return {
@@ -231,7 +232,7 @@ export class Inspector {
     let warnedBefore: readonly string[] = [];
     // Each run has all checks, since one that recovers lets its dependents run for the first time.
     for (let run = 1;; run++) {
-      const probed = await this.#host.schedules.probe(schedule, checks);
+      const probed = await this.#probe(schedule, checks, query.isChanged);
       const results = probed.results.filter((result) =>
         counting.has(result.check) && (query.isChanged || !isUnaudited(result))
       );
@@ -275,6 +276,12 @@ export class Inspector {
       }
       await sleep(this.#host, CONFIRM_MS);
     }
+  }
+
+  /** A member that is broken and still waits for its fix must not delay that with the retries of its checks. */
+  #probe(schedule: Schedule, checks: readonly Check[], isChanged: boolean): Promise<ProbedChecks> {
+    const awaitsFix = !isChanged && !!this.baselines.get(schedule.name)?.lasting.length;
+    return this.#host.schedules.probe(schedule, checks, awaitsFix ? { isFresh: true } : undefined);
   }
 
   /** The record as it is now. */
