@@ -55,13 +55,14 @@ export function hasFilesToPurge({ draft, steps, state }: SchedulePreview): boole
 
 /**
  * The record of a deployed schedule, with what the final plan has found. Prints what still differs, except for the
- * `exempt` steps, whose checks are listed as not passing.
+ * `exempt` steps and the clean-ups, whose checks are listed as not passing.
  */
 export function withFinalPlan(
-  { record, preview: before, members }: {
+  { record, preview: before, members, cleanUps }: {
     readonly record: DeployedScheduleRecord;
     readonly preview: SchedulePreview;
     readonly members?: Pick<StepMembers, "isDismissed">;
+    readonly cleanUps?: ReadonlySet<string> | undefined;
   },
   after: SchedulePreview,
   exempt: SchedulePreview["steps"] = [],
@@ -70,7 +71,8 @@ export function withFinalPlan(
   const leftovers = listRollbackLeftovers(after);
   // If a service's file still differs, its member has rolled back the change, which -ignore cannot exempt.
   const subscribed = new Set(draft?.checks.filter((it) => it.isFollowed).map((it) => it.name));
-  const old = new Set(exempt.map(nameStep));
+  const due = steps.filter((step) => isChange(step) && cleanUps?.has(`${name}/${step.check}`));
+  const old = new Set([...exempt, ...due].map(nameStep));
   const open = steps.filter((step) =>
     !state && (isChange(step) || step.kind === "impossible") && !old.has(nameStep(step)) &&
     (!isIgnored(context.settings, name, step.check) || subscribed.has(step.check))

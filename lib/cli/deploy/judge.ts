@@ -118,6 +118,8 @@ export class DeploymentJudge {
   readonly broken: Set<string> = new Set();
   /** The old failures that any step has ended on some member, as `SCHEDULE/CHECK`. */
   readonly fixed: Set<string> = new Set();
+  /** As in `ScheduleProgress`, from all members, as `SCHEDULE/CHECK`. */
+  readonly cleanUps: Set<string> = new Set();
   /** The members on which any step has ended an old failure. */
   readonly helped: Set<string> = new Set();
   /** As in the last decision to go on. */
@@ -409,6 +411,9 @@ export class DeploymentJudge {
       if (this.#isPartial) await this.#findLockOuts(until);
       this.unfixed = unfixed;
       for (const { node, report } of passed.members) {
+        for (const { schedule, cleanUps = [] } of report?.schedules ?? []) {
+          for (const check of cleanUps) this.cleanUps.add(`${schedule}/${check}`);
+        }
         for (const check of report?.schedules.flatMap(({ fixed = [] }) => fixed) ?? []) {
           this.fixed.add(check);
           this.helped.add(node);

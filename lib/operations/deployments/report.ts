@@ -127,6 +127,8 @@ const SCHEDULE_PROGRESS = record({
   fixed: encodedAs("mended", optional(list(TEXT))),
   /** Whether the version that it had before this one was a fix too, to which it can return. */
   hasEarlierFix: optional(boolean),
+  /** The checks that may need their actions again at any time, without any fault of the version. */
+  cleanUps: optional(list(TEXT)),
 });
 
 /** A check that fails in a member's baseline. */

@@ -139,6 +139,8 @@ function toWorkload(unit: UnitProperties, kind: WorkloadKind, context: ProbeCont
     load: ["active", "reloading"].includes(unit.ActiveState!)
       ? unit.StateChangeTimestampMonotonic
       : undefined,
+    ...unit.ActiveState === "activating" && unit.Type !== "oneshot" &&
+      readState(unit) === "running" && { isStarting: true },
     uptimeMs: uptimeMs(unit, context),
     trigger: readTrigger(unit),
     isEnabled: unit.UnitFileState?.startsWith("enabled"),

@@ -40,6 +40,8 @@ export interface WorkloadRun {
 export interface Workload extends WorkloadName, WorkloadRun {
   /** The id of a container, which changes when the container is replaced. */
   readonly instance?: string | undefined;
+  /** Whether a unit that is meant to stay has begun its start, and has not finished it. */
+  readonly isStarting?: boolean | undefined;
   /** Present if a unit has finished its start. It differs after each reload. */
   readonly load?: string | undefined;
   /** Present if a container is unhealthy: the number of times in a row that its health check has failed. */

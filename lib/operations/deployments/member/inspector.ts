@@ -24,6 +24,7 @@ import type { FailureEvidence } from "../cause.ts";
 import { FailureStreaks, LASTING_MS } from "./streaks.ts";
 import { selectOpen } from "../open_failure.ts";
 import { checkType } from "../../../checks/registry.ts";
+import { findRepair, hasOwnAction } from "../../../checks/repairs/traits.ts";
 import { wantsRunningService } from "../../../checks/repairs/restarts.ts";
 
 /** An inspection ends after this many runs, even if its checks keep changing. */
@@ -199,6 +200,17 @@ export class Inspector {
     return found.slice(0, FAILURES_MAX);
   }
 
+  /** The checks that the watch lets need their actions again: the new clean-ups, and those that did so before. */
+  listCleanUps(schedule: Schedule): string[] | undefined {
+    const { failedAtMs } = this.#runs.of(schedule.name);
+    const isRegular = (check: string) =>
+      failedAtMs.has(check) && !this.#isInVain(schedule, check) &&
+      this.#compare(schedule, check) === "same";
+    const names = schedule.definition.checks.filter((it) => hasOwnAction(it) && !findRepair(it))
+      .map(({ name }) => name).filter((it) => isRegular(it) || this.#isNewCleanUp(schedule, it));
+    return names.length > 0 ? names : undefined;
+  }
+
   /** Finds the steady checks that fail in a single run, and that the baseline does not exempt. */
   async runOnce(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
     const { checks } = this.#selectChecks(schedule, query);
@@ -289,12 +301,21 @@ export class Inspector {
     return this.#host.store.get(this.#deployment.id) ?? this.#deployment;
   }
 
-  /** Whether a new check only needs its action again, and that action starts nothing that could have died. */
+  /** Whether a result only says that a new clean-up needs its action again. */
   #isCleanUp(schedule: Schedule, { check, outcome, evidence }: JudgedResult): boolean {
-    const repair = this.#runs.of(schedule.name).repairs.get(check);
-    const isInVain = repair?.action !== undefined && !isSuccess(repair.outcome);
-    return outcome.status === "fail" && evidence?.error === undefined && !isInVain &&
-      this.#hasLeftNothing(schedule.name, check) && this.#compare(schedule, check) === "added";
+    return outcome.status === "fail" && evidence?.error === undefined &&
+      this.#isNewCleanUp(schedule, check);
+  }
+
+  /** Whether the action of a new check has helped, and starts nothing that could have died. */
+  #isNewCleanUp(schedule: Schedule, check: string): boolean {
+    return !this.#isInVain(schedule, check) && this.#hasLeftNothing(schedule.name, check) &&
+      this.#compare(schedule, check) === "added";
+  }
+
+  #isInVain({ name }: Schedule, check: string): boolean {
+    const repair = this.#runs.of(name).repairs.get(check);
+    return repair?.action !== undefined && !isSuccess(repair.outcome);
   }
 
   /** Whether the record says that the deployment has broken a check on this member. */

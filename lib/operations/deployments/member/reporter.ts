@@ -226,9 +226,11 @@ export class Reporter {
   /** Runs the checks of a schedule, and adds what the watches and the ports of its services show. */
   async #inspect(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
     if (query.runsOnce) return await this.#inspector.runOnce(schedule, query);
-    const found = await this.#inspector.inspect(schedule, query);
     const { name } = schedule;
     const watch = this.#findWatch(name);
+    // Until a service has started, its old process may answer the checks.
+    await watch?.inspect();
+    const found = await this.#inspector.inspect(schedule, query);
     await watch?.inspect();
     if (found.failures.length > 0) {
       const failures = await this.#explain(name, found.failures);
@@ -287,6 +289,7 @@ export class Reporter {
         listStartedServices(checks, repaired).length > 0,
       drain: this.#readDrain(name),
       fixed: hasRegression ? [] : this.#inspector.baselines.listFixed(name),
+      cleanUps: schedule && this.#inspector.listCleanUps(schedule),
       hasEarlierFix: stage && hasFormerFix(stage, members.self),
       isIrreversible: changed.some((check) => isIrreversible(check, oldChecks)),
       rollback,

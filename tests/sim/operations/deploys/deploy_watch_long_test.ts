@@ -200,6 +200,29 @@ Deno.test("a started service must run at the end of the watch, whatever ends it"
   }
 });
 
+Deno.test("a service that is still starting has not passed", async () => {
+  using shop = await startShop(2);
+  const deploy = (release, code) =>
+    shop.deploy(scripted(release, "systemctl restart --no-block shop"), code, FAST);
+  for (const { linux } of shop.hosts) {
+    linux.programs.prepare = async ({ signal }) => {
+      const release = linux.read("/srv/release");
+      if (release !== "one") await linux.sleep(release === "stuck" ? Infinity : 20_000, signal);
+      return Number(release === "bad");
+    };
+  }
+  await setUnits(shop, "ExecStartPre=prepare\nTimeoutStartSec=infinity");
+  const text = await deploy("bad", 1);
+  assertMatch(text, /a crash after/);
+  assertNotMatch(text, /stage 2/);
+  await deploy("two", 0);
+  assertEquals(shop.reached("two"), 2);
+  shop.files["shop.json"] = scripted("stuck", "systemctl restart --no-block shop");
+  const { ended } = await shop.start(`deploy fleet.json ${FAST}`);
+  const { stdout, stderr } = await shop.world.until(ended, 600_000);
+  assertMatch(stdout + stderr, /shop.service is still starting after 5m/);
+});
+
 Deno.test("a crash counts if a script starts the service again before any reading", async () => {
   using shop = await startShop(1);
   await setUnits(shop, "");
@@ -338,6 +361,24 @@ for (const every of ["1h", "5s"]) {
     if (every === "1h") assertMatch(text, /warning: shop\/clean .*it needs its action again/);
   });
 }
+
+Deno.test("the final plan may find that a clean-up is needed again", async () => {
+  using shop = await startShop(1);
+  const { linux } = shop.hosts[0];
+  let sweptAtMs = -Infinity;
+  // Only the probe that follows the action at once finds nothing.
+  linux.programs["is-clean"] = () => {
+    const isClean = shop.world.nowMs - sweptAtMs < 1_000;
+    sweptAtMs = -Infinity;
+    return Number(!isClean);
+  };
+  linux.programs.sweep = () => {
+    sweptAtMs = shop.world.nowMs;
+    return 0;
+  };
+  const clean = { type: "command", command: "is-clean", action: "sweep" };
+  assertNotMatch(await shop.deploy({ ...scripted("one"), clean }, 0, FAST), /still differs/);
+});
 
 Deno.test("a new check whose action exits with 0 and does not help stops at the canary", async () => {
   using shop = await startShop(2, scripted);

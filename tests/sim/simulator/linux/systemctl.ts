@@ -20,7 +20,9 @@ export async function systemctl(systemd: Systemd, call: ProgramCall): Promise<nu
   const unit = units[0]!;
   const runJobs = async (job: (unit: SimulatedUnit) => Promise<boolean> | boolean) => {
     const stops = new Map(units.map((each) => [each, each.stops]));
-    const results = await Promise.all(units.map(job));
+    const jobs = Promise.all(units.map(job));
+    if (args.includes("--no-block")) return 0;
+    const results = await jobs;
     const failed = units[results.indexOf(false)];
     const end = failed?.stops === stops.get(failed) ? "failed" : "canceled";
     if (failed) printError(`Job for ${failed.id} ${end}.\n`);

@@ -41,8 +41,10 @@ import {
   rememberWorkload,
 } from "../../../../checks/probes/workloads/verdict.ts";
 
-/** The longest wait for the start of a workload whose old process the change has ended. */
+/** The longest wait for a supervisor to start a workload whose old process the change has ended. */
 const START_WAIT_MS = 120_000;
+/** The longest wait for the end of a start. By default, systemd gives up much earlier. */
+const STARTING_WAIT_MS = 300_000;
 
 /** What a watch needs beside its node. */
 export interface WatchParts {
@@ -62,6 +64,8 @@ export class Watch {
   #record: WatchRecord;
   /** The Unix time just before the last reading. */
   #readAtMs: number | undefined;
+  /** The workloads that were in the middle of their start at that reading. */
+  #starting: readonly Workload[] = [];
   /** The log of a workload that has ended without a crash, once a check has failed for that. */
   #clue: ((summary: string) => FailureEvidence) | undefined;
 
@@ -170,16 +174,28 @@ export class Watch {
     return this.#enqueue(() => this.#follow());
   }
 
-  /** As `poll`, but waits for the workloads that have not started the new version yet, as during `RestartSec`. */
+  /**
+   * As `poll`, but waits for the workloads that do not run the new version yet, as during `RestartSec` or after
+   * `systemctl restart --no-block`.
+   */
   async inspect(): Promise<void> {
-    for (const untilMs = this.#host.clock.nowMs() + START_WAIT_MS;;) {
+    for (const startMs = this.#host.clock.nowMs();;) {
       await this.poll();
-      const late = this.#record.workloads.filter(isStarted)
-        .filter((it) => it.isOld && it.restartsBefore < 2)
+      const started = this.#record.workloads.filter(isStarted);
+      const late = started.filter((it) => it.isOld && it.restartsBefore < 2)
         .find(({ state }) => state === "restarting" || state === "stopping");
-      if (late === undefined || this.#record.failures.length > 0) return;
-      if (this.#host.clock.nowMs() >= untilMs) {
+      const starting = started.find((it) => this.#starting.some((now) => isSameWorkload(it, now)));
+      if (!(late || starting) || this.#record.failures.length > 0) return;
+      const waitedMs = this.#host.clock.nowMs() - startMs;
+      if (late && waitedMs >= START_WAIT_MS) {
         return await this.#fail(late, (what) => `${what} has not started again within 2m`);
+      }
+      if (starting && waitedMs >= STARTING_WAIT_MS) {
+        const advice = "if it needs longer, let the action wait for it";
+        return await this.#fail(
+          starting,
+          (what) => `${what} is still starting after 5m (${advice})`,
+        );
       }
       await sleep(this.#host, START_POLL_MS);
     }
@@ -275,6 +291,9 @@ export class Watch {
     if (schedules.isStopping) return;
     // An operator may end anything during a maintenance.
     const isJudged = !isInMaintenance(members.self);
+    this.#starting = found.filter((it) =>
+      isJudged && it.isStarting && !this.#readRoles()(it).allowsRestarts
+    );
     // What has run before the change replaces nothing, although it was restarted.
     const hasStartedOther = this.#record.workloads
       .filter((it) => isStarted(it) && !it.isOld && !it.wasLasting)
