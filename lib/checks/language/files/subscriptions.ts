@@ -17,7 +17,7 @@ import { isPattern } from "../../../model/node_patterns.ts";
 import { canMatch } from "../common.ts";
 import type { FieldProblem } from "../../fields/fields.ts";
 import { findType } from "../../registry.ts";
-import { findRepair, hasOwnAction, managesPartOf } from "../../repairs/traits.ts";
+import { findRepair, managesPartOf } from "../../repairs/traits.ts";
 import { listWriting, readManaged } from "./service_files.ts";
 
 /** An error in a field of a check. */
@@ -55,8 +55,8 @@ function withOwnFiles(service: Check, checks: readonly Check[]): Check {
 
 /**
  * Adds the checks of the files that a service mounts alone to its `restart_after`. A write replaces such a file, and
- * the running container keeps the old one. A check that has an action, or cannot be a part of the change, is left out.
- * `whole` are the same checks with the contents of their files.
+ * the running container keeps the old one, so no action can reload it. A check that cannot be a part of the change is
+ * left out. `whole` are the same checks with the contents of their files.
  */
 export async function subscribeMounted(
   given: readonly Check[],
@@ -70,7 +70,7 @@ export async function subscribeMounted(
     const paths = await findRepair(service)?.listMountedFiles?.(service.fields, read) ?? [];
     for (const file of paths.flatMap((path) => listWriting(whole, path))) {
       const named = listPatterns(checks[index]!, "restart");
-      if (findObstacle(file) || hasOwnAction(file) || file.serial || file.detach) continue;
+      if (findObstacle(file) || file.serial || file.detach) continue;
       if (named.some((pattern) => namesCheck(pattern, file.name, names))) continue;
       const fields = { ...service.fields, restart_after: [...named, file.name] };
       const next = checks.with(index, { ...service, fields })

@@ -50,7 +50,7 @@ secrets: { key: { file: key } }`;
     shop: { type: "compose", path: "/shop/compose.yaml", repair: true },
   };
   assertEquals(await listVerbs(role), [
-    { base: "reload", short: "restart", long: "restart", key: "restart" },
+    { base: "reload", short: "restart", long: "restart", key: "restart", acting: "restart" },
   ]);
   const broken = { ...role, base: { ...role.base, content: "services: [" } };
   assertEquals(await listVerbs(broken), [{ base: "reload" }]);

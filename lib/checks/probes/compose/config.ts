@@ -34,7 +34,8 @@ export interface ServiceConfig {
   readonly mac_address?: string;
   readonly ports?: readonly { readonly published?: string | number }[];
   readonly networks?: ByName<
-    { ipv4_address?: string; ipv6_address?: string; mac_address?: string } | null
+    | { ipv4_address?: string; ipv6_address?: string; mac_address?: string; aliases?: string[] }
+    | null
   >;
   readonly ulimits?: ByName<number | { readonly soft?: number; readonly hard?: number }>;
   readonly memswap_limit?: string | number;

@@ -28,11 +28,8 @@ export function listReaders(
 ): string[] {
   const overlaps = (path: string) => (other: string) =>
     path !== NO_PATH && (isWithin(path, other) || isWithin(other, path));
-  const mounts = (path: string) => ({ config: service }: ProjectService) =>
-    [
-      ...(service.volumes ?? []).flatMap(({ type, source }) => type === "bind" ? source! : []),
-      ...listGranted(config, service).flatMap(({ file }) => file ?? []),
-    ].some(overlaps(path));
+  const mounts = (path: string) => (service: ProjectService) =>
+    listMounted(config, service).some(overlaps(path));
   const read = [
     ...spec.paths,
     ...listVariableFiles(spec),
@@ -43,4 +40,16 @@ export function listReaders(
   return services.filter((service) =>
     !service.run && changed.some((path) => isUnknown(path) || mounts(path)(service))
   ).map(({ name }) => name);
+}
+
+/** Whether a service mounts exactly this path, and not a folder above it. */
+export function isMountedAlone({ config, services }: Project, path: string): boolean {
+  return services.some((service) => listMounted(config, service).includes(path));
+}
+
+function listMounted(config: ProjectConfig, { config: service }: ProjectService): string[] {
+  return [
+    ...(service.volumes ?? []).flatMap(({ type, source }) => type === "bind" ? source! : []),
+    ...listGranted(config, service).flatMap(({ file }) => file ?? []),
+  ];
 }

@@ -11,7 +11,7 @@ import type { Check } from "../../../model/check.ts";
 import { findUserProgram } from "../../probe_runs.ts";
 import { findType } from "../../registry.ts";
 import { type RepairPlan, RepairRefusal } from "../../repairs/repair.ts";
-import { findManagedPath } from "../../repairs/traits.ts";
+import { findManagedPath, hasOwnAction } from "../../repairs/traits.ts";
 import { checkProblem } from "../authorize.ts";
 import { forecastProject, type ProjectCause } from "./project_forecast.ts";
 import type { Units } from "./units.ts";
@@ -40,7 +40,9 @@ export class ServiceForecast {
       const verb = verbs.get(name);
       if (verb === undefined || traits === undefined) continue;
       if (traits.project) {
-        const cause = { check: name, verb, path: findManagedPath(check)?.path, plan };
+        const { path, extent } = findManagedPath(check) ?? {};
+        const isReloaded = hasOwnAction(check) && (extent === "file" || extent === "lines");
+        const cause = { check: name, verb, path, plan, isReloaded };
         const steps = traits.mayRun ? await this.#describeProject(service, cause) : "";
         text += `, then ${traits.mayRun ? "update" : "validate"} ${traits.name}${steps}`;
         continue;

@@ -7,10 +7,16 @@ import { Buffer } from "node:buffer";
 import type { Verb } from "../../../model/change_groups.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { type ComposeDraft, nameImage, readConfig } from "../../probes/compose/config.ts";
+import { findNameClash } from "../../probes/compose/name_clash.ts";
 import { listVariableFiles, type ProjectSpec } from "../../probes/compose/spec.ts";
 import { isOutdated, type Project, readProject } from "../../probes/compose/project.ts";
 import { planProject, planRestart, withRestarting } from "../../repairs/compose/plan.ts";
-import { listEnvFiles, listReaders, NO_PATH } from "../../repairs/compose/readers.ts";
+import {
+  isMountedAlone,
+  listEnvFiles,
+  listReaders,
+  NO_PATH,
+} from "../../repairs/compose/readers.ts";
 import {
   describeRisks,
   findGapRefusal,
@@ -20,11 +26,16 @@ import {
 import { isRunning } from "../../repairs/compose/services.ts";
 import { type RepairPlan, RepairRefusal } from "../../repairs/repair.ts";
 
+const MOUNT_NOTE = " (a container that mounts this file alone keeps the old one, so the action " +
+  "cannot reload it; mount its folder to avoid the restart)";
+
 /** The repair of a check that a project subscribes to. */
 export interface ProjectCause {
   readonly check: string;
   /** Set if it restores an earlier file, which is never refused. */
   readonly isRollback?: boolean;
+  /** Set if it is a single file with an action, whose author may expect no restart. */
+  readonly isReloaded?: boolean;
   readonly verb: Verb;
   /** The path that the check manages. */
   readonly path: string | undefined;
@@ -37,7 +48,7 @@ export interface ProjectCause {
  */
 export async function forecastProject(
   spec: ProjectSpec,
-  { verb, path = NO_PATH, plan, isRollback }: ProjectCause,
+  { verb, path = NO_PATH, plan, isRollback, isReloaded }: ProjectCause,
   context: ProbeContext,
 ): Promise<string> {
   const isRead = [...spec.paths, ...listVariableFiles(spec)].includes(path);
@@ -45,7 +56,8 @@ export async function forecastProject(
   const project = await readProject(spec, context, draft);
   const raw = await readConfig(spec, context, { draft, isRaw: true });
   const refusal = draft && !isRollback && project.config &&
-    (findStartFirstRefusal(project.config) ?? findResourceRefusal(project, raw));
+    (findStartFirstRefusal(project.config) ?? findResourceRefusal(project, raw) ??
+      (await findNameClash(project.config, context))?.reason);
   if (refusal) throw new RepairRefusal(refusal);
   if (project.config === undefined) {
     // An env file may still be missing, so only the names of the services are known.
@@ -73,6 +85,7 @@ export async function forecastProject(
   if (gap) throw new RepairRefusal(gap);
   const steps = [...preparations, ...changes, ...planRestart(project, readers)];
   const text = join(steps.map(({ words }) => words));
+  if (isReloaded && readers.length > 0 && isMountedAlone(project, path)) return text + MOUNT_NOTE;
   if (draft === undefined) return text;
   const containers = project.services.flatMap((service) => service.containers);
   return text ? text + describeRisks(project.config, containers) : ", which changes no container";

@@ -9,6 +9,7 @@ import { listOneShots, readConfig } from "../../probes/compose/config.ts";
 import type { ComposeContainer } from "../../probes/compose/containers.ts";
 import type { ProjectSpec } from "../../probes/compose/spec.ts";
 import { describeState, listFaults } from "../../probes/compose/faults.ts";
+import { findNameClash } from "../../probes/compose/name_clash.ts";
 import { listExisting } from "../../probes/compose/origin.ts";
 import {
   type Project,
@@ -170,7 +171,8 @@ export class Projects {
       : undefined;
     const readers = hasReaders ? withRestarting(project, listReaders(project, changed, raw)) : [];
     const refusal = findResourceRefusal(project, raw) ??
-      findGapRefusal(project, [...plan.renewed, ...readers.filter(isRunning)]);
+      findGapRefusal(project, [...plan.renewed, ...readers.filter(isRunning)]) ??
+      (await this.#ask((context) => findNameClash(project.config, context)))?.reason;
     if (refusal !== undefined) throw new HostError(refusal);
   }
 

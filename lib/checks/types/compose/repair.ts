@@ -6,6 +6,7 @@
 import { literalPath } from "../../../base/paths.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import type { FieldValues } from "../../check_type.ts";
+import type { NameClash } from "../../probes/compose/name_clash.ts";
 import { findFolder, listVariableFiles, type ProjectSpec } from "../../probes/compose/spec.ts";
 import { needsWholeUp, type Project, type UnreadProject } from "../../probes/compose/project.ts";
 import { describeIgnoredPull } from "../../probes/compose/pull_policy.ts";
@@ -76,10 +77,19 @@ export const COMPOSE_REPAIR: RepairTraits = {
   },
 };
 
+/** What the probe keeps for the repair. */
+export interface SeenProject {
+  readonly project: Project | UnreadProject;
+  readonly clash: NameClash | undefined;
+}
+
 /** Plans the repair. */
-export function planRepair(project: Project | UnreadProject): RepairPlan {
+export function planRepair({ project, clash }: SeenProject): RepairPlan {
   if (project.config === undefined) return planWithoutFiles(project);
   if (!project.spec.mayRun) return { operations: planStop(project) };
+  // The drift of a service that has already joined is repaired all the same.
+  const guest = project.services.find(({ name }) => name === clash?.service);
+  if (clash && guest?.containers.length === 0) return { operations: [], whyIdle: clash.reason };
   const { preparations, changes } = planProject(project, "drift");
   const failed = project.services.find(({ run }) => run === "failed");
   if (changes.length > 0) {

@@ -18,6 +18,7 @@ import {
 } from "../../check_type.ts";
 import { BOOLEAN, type Kind, listOf, NAME, PATH } from "../../fields/kinds.ts";
 import { discoverProject } from "../../probes/compose/discover.ts";
+import { findNameClash, type NameClash } from "../../probes/compose/name_clash.ts";
 import { isProjectDown } from "../../probes/compose/outage.ts";
 import { requireCompose } from "../../probes/compose/version.ts";
 import { withRemainingTime } from "../../probes/docker/client.ts";
@@ -37,7 +38,7 @@ import {
   trackDeactivated,
   type UnreadProject,
 } from "../../probes/compose/project.ts";
-import { COMPOSE_REPAIR, nameProject, planRepair, readSpec } from "./repair.ts";
+import { COMPOSE_REPAIR, nameProject, planRepair, readSpec, type SeenProject } from "./repair.ts";
 
 /** The interval at which a project that is starting is read again. */
 const START_POLL_MS = 2_000;
@@ -96,7 +97,7 @@ const FIELDS = {
     listOf(NAME),
     "Like `reload_after`, but the services that mount a changed file also restart. If " +
       "neither Compose nor a mount uses the file, all services restart. The checks of files that are " +
-      "mounted alone are added automatically, unless they have an `action`.",
+      "mounted alone are added automatically, also if they have an `action`.",
   ),
 };
 
@@ -126,18 +127,22 @@ export const COMPOSE: CheckType = defineCheckType({
   repair: {
     ...COMPOSE_REPAIR,
     probe: (_fields, { seen }) => Promise.resolve(seen),
-    plan: (_fields, seen) => planRepair(seen as Project | UnreadProject),
+    plan: (_fields, seen) => planRepair(seen as SeenProject),
   },
   example: { path: "/srv/shop/compose.yaml" },
   async probe(_fields, whole, given) {
     const context = withRemainingTime(whole);
     const spec = readSpec(given);
     const project = await readStarted(spec, context);
-    context.keepSeen?.(project);
+    const clash = project.config && spec.mayRun
+      ? await findNameClash(project.config, context)
+      : undefined;
+    context.keepSeen?.({ project, clash } satisfies SeenProject);
     if (isProjectDown(project)) context.isDown?.();
     const outcome = judge(project, {
       deactivated: project.config ? await trackDeactivated(project, context) : [],
       repairs: given.repair === true,
+      clash,
     });
     // Otherwise its containers have shown that Compose works.
     if (project.config && outcome.status !== "pass") await requireCompose(context);
@@ -185,7 +190,11 @@ function describeUnread({ spec, missing, directory }: UnreadProject): string {
 
 function judge(
   project: Project | UnreadProject,
-  { deactivated, repairs }: { readonly deactivated: readonly string[]; readonly repairs: boolean },
+  { deactivated, repairs, clash }: {
+    readonly deactivated: readonly string[];
+    readonly repairs: boolean;
+    readonly clash: NameClash | undefined;
+  },
 ): ProbeOutcome {
   const { spec } = project;
   const describe = (clauses: readonly string[]) => `${nameProject(spec)}: ${clauses.join("; ")}`;
@@ -199,6 +208,7 @@ function judge(
     : listRunning(project).map((name) => `${name} runs, expected stopped`);
   if (faults.length > 0) return { status: "fail", reason: describe(faults) };
   const doubts = [
+    ...clash ? [clash.reason] : [],
     ...listUnknownProfiles(project),
     ...spec.mayRun ? listDoubts(project) : [],
     ...spec.mayRun && repairs ? listIgnoredPulls(project) : [],
