@@ -78,12 +78,14 @@ export function planProject(
     services.some(({ run, containers }) =>
       run && containers.some(({ status, exitCode }) => status !== "exited" || exitCode !== 0)
     );
-  const skipsOneShots = isAborted || !!facts.hasFailedOneShot;
+  const skipped = isAborted
+    ? services.filter(({ run }) => run)
+    : pick(project, facts.hasFailedOneShot ? listOneShots(config) : []);
   const drift = planDrift(project);
-  const isUp = skipsOneShots || needsWholeUp(project) ||
+  const isUp = isAborted || facts.hasFailedOneShot || needsWholeUp(project) ||
     (changedResources.length > 0 && (isChange || drift.steps.length > 0)) ||
     (isChange && (isApplied === false || services.some(needsUp)));
-  const plan = isUp ? planUp(project, skipsOneShots) : drift;
+  const plan = isUp ? planUp(project, skipped) : drift;
   const lasting = services.filter(({ run }) => !run);
   const paused = lasting.filter((it) => it.containers.some(({ status }) => status === "paused"));
   const builders = services.filter(({ config }) => config.build);

@@ -68,11 +68,11 @@ export function listRestartCauses(service: ProjectService): string[] {
     .flatMap(([on, { restart }]) => restart && isRunning(service) ? on : []);
 }
 
-/** The other services whose health these await. A call with `--no-deps` must name them. */
+/** The services whose health these await. A call with `--no-deps` must name them. */
 export function listAwaited(project: Project, some: Services): string[] {
   const isAwaited = ({ name }: ProjectService) =>
     some.some(({ config }) => config.depends_on?.[name]?.condition === "service_healthy");
-  return listNames(project.services.filter((it) => !it.run && !some.includes(it) && isAwaited(it)));
+  return listNames(project.services.filter((it) => !it.run && isAwaited(it)));
 }
 
 /** Whether a service has a container that runs, or is paused. */
@@ -115,7 +115,8 @@ export function describeParts(parts: readonly (readonly [Verb, Services])[]): Wo
 
 /** The step that starts services in the order of their dependencies. */
 export function planStart(project: Project, some: Services): ProjectStep {
-  return upProgram(project, START, [...listNames(some), ...listAwaited(project, some)]);
+  const names = new Set([...listNames(some), ...listAwaited(project, some)]);
+  return upProgram(project, START, [...names]);
 }
 
 /**
@@ -136,7 +137,10 @@ export function planOverlap(
     services: listNames(some),
     awaited: listAwaited(project, some),
   });
-  const early = starting.filter(isRunning)
+  // Nothing shows when Compose has ended the scaling of a service that it does not replace.
+  const isScaled = ({ name, containers, replicas }: ProjectService) =>
+    containers.length !== replicas && !old.some(({ service }) => service === name);
+  const early = starting.filter((each) => isRunning(each) && !isScaled(each))
     .map((each) => group(withNeeded(project, [each]).filter((it) => starting.includes(it))))
     .filter(({ old }) => old.length > 0);
   const last = { ...group(starting), old: [] };

@@ -56,11 +56,11 @@ function isStale(container: ServiceContainer): boolean {
 }
 
 /**
- * Plans the steps. They replace the networks among the project's `changedResources`. With `skipsOneShots`, the
- * containers of the one-shot services are removed, and none of those runs.
+ * Plans the steps. They replace the networks among the project's `changedResources`. The `skipped` services do not
+ * run, and their containers are removed. They are none, or include all one-shot services.
  */
-export function planUp(project: Project, skipsOneShots: boolean): ServiceSteps {
-  return new UpPlanner(project, skipsOneShots).plan();
+export function planUp(project: Project, skipped: Services): ServiceSteps {
+  return new UpPlanner(project, skipped).plan();
 }
 
 class UpPlanner {
@@ -76,11 +76,11 @@ class UpPlanner {
   readonly #replaced: ProjectService[] = [];
   readonly #started: ProjectService[] = [];
 
-  constructor(project: Project, skipsOneShots: boolean) {
+  constructor(project: Project, skipped: Services) {
     const { config, services } = project;
     this.#project = project;
-    this.#oneShots = skipsOneShots ? [] : pick(project, listOneShots(config));
-    this.#skipped = skipsOneShots ? services.filter(({ run }) => run) : [];
+    this.#oneShots = pick(project, listOneShots(config)).filter((it) => !skipped.includes(it));
+    this.#skipped = skipped;
     this.#lasting = services.filter((it) => ![...this.#oneShots, ...this.#skipped].includes(it));
     this.#cut = pick(project, this.#listNetworks().flatMap(({ users }) => users));
   }
