@@ -6,6 +6,7 @@ import type { Warning } from "../../base/errors.ts";
 import { isObject } from "../../base/data_formats/json_values.ts";
 import { quote } from "../../base/quote.ts";
 import { formatProblem } from "../../checks/language/problems.ts";
+import { findRepair } from "../../checks/repairs/traits.ts";
 import { listTemplates } from "../../checks/templates/packed.ts";
 import { readTarget, SECTION_KEY } from "../../checks/variables/sections.ts";
 import type { Check } from "../../model/check.ts";
@@ -28,7 +29,7 @@ export function hasDebian(members: readonly MemberInfo[], target: Target = {}): 
 
 /** Whether `reviewOnMembers` can find anything in a check. */
 export function dependsOnMembers(check: Check): boolean {
-  return hasMemberFile(check) || readCondition(check) !== undefined ||
+  return hasMemberFile(check) || hasServiceFiles(check) || readCondition(check) !== undefined ||
     listSectionTargets(check).length > 0;
 }
 
@@ -41,6 +42,11 @@ export async function reviewOnMembers(
   const members = all.filter((each) => each.state !== "left" && isTargeted(each, target));
   const active = checks.filter(({ skip }) => !skip);
   const found = members.length > 0 ? reviewConditions(active, all) : [];
+  if (active.some(hasServiceFiles)) {
+    const { findFileMistakes } = await import("../../checks/language/files/service_files.ts");
+    const mistakes = await findFileMistakes(active);
+    found.push(...mistakes.map((each) => ({ message: formatProblem(each), isCertain: true })));
+  }
   for (const check of active) {
     if (!hasMemberFile(check)) continue;
     const { warnOfIgnoredFiles } = await import("../../checks/language/files/ignored_files.ts");
@@ -139,6 +145,10 @@ function listSectionTargets(check: Check): Target[] {
 /** Whether a check writes a file whose effect depends on the member. */
 function hasMemberFile(check: Check): boolean {
   return isCronFile(check) || hasRawContent(check) || listMemberTemplates(check).length > 0;
+}
+
+function hasServiceFiles(check: Check): boolean {
+  return check.action !== undefined && findRepair(check)?.listFileMistakes !== undefined;
 }
 
 function isCronFile({ fields: { path } }: Check): boolean {

@@ -29,3 +29,22 @@ Deno.test("a mistake is known only if the tags or facts of a member that runs th
     assertEquals(found.map(({ isCertain }) => isCertain), expected, `row ${at + 1}`);
   }
 });
+
+Deno.test("mistakes: a pull_policy that no repair follows is a known mistake", async () => {
+  const review = async (web) => {
+    const fields = { path: "/srv/compose.yaml", repair: true };
+    const content = `services: { web: ${web} }`;
+    const found = await reviewOnMembers(
+      [
+        { name: "file", type: "file_equals", action: ":", fields: { ...fields, content } },
+        { name: "shop", type: "compose", action: ":", fields },
+      ],
+      [],
+    );
+    return found.map(({ isCertain }) => isCertain);
+  };
+  assertEquals(await review("{ image: shop, pull_policy: always }"), [true]);
+  assertEquals(await review("{ image: shop, pull_policy: daily }"), [true]);
+  assertEquals(await review("{ image: shop, pull_policy: missing }"), []);
+  assertEquals(await review("{ image: 'shop@sha256:0', pull_policy: always }"), []);
+});

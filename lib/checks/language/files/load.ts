@@ -46,6 +46,7 @@ import { type LoneName, type SharedVariables, warnOfLoneNames } from "../variabl
 import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf, listLongIntegers, withVariableIntegers } from "./field_value.ts";
 import { warnOfIgnoredFiles } from "./ignored_files.ts";
+import { findFileMistakes } from "./service_files.ts";
 import { subscribeMounted } from "./subscriptions.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
 import { type FileAccess, filesAt } from "./paths.ts";
@@ -392,6 +393,10 @@ class Loader {
       }
     }
     if (this.#problems.length === 0) this.#reviewContents(checks);
+    // A command that sends the checks knows whether the stored schedule already has such a mistake.
+    if (this.#problems.length === 0 && this.#options.isOffline) {
+      for (const mistake of await findFileMistakes(checks)) this.#warn(mistake);
+    }
     if (this.#problems.length === 0) {
       checks = await subscribeMounted(await this.#spreadFiles(given, checks), checks);
     }

@@ -53,7 +53,7 @@ async function judgePair(project: TestProject, seed: number): Promise<void> {
 async function judge(project: TestProject, { before, after }, seen): Promise<void> {
   await install(project, before);
   const old = await listContainers(project);
-  const release = (flags) => project.release(after, { fields: { profiles: "on" }, flags });
+  const release = (flags) => project.release(after, { fields: { profiles: "*" }, flags });
   const plan = (await release("-dry-run")).all;
   seen.plan = /update compose [^:]*(.*?)(?: \(warning|"[,}])/.exec(plan)?.[1] ?? plan;
   const result = await release("");

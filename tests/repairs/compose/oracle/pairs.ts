@@ -8,6 +8,9 @@ import { DEPLOY_KEYS, NETWORK_KEYS, SERVICE_KEYS, VOLUME_KEYS } from "./keys.ts"
 /** The images of the pairs. Their registry refuses each connection, so any pull fails. */
 export const IMAGE = "127.0.0.1:9/app";
 
+/** It runs once for each start, which saves CPU time. */
+const HEALTH = { test: ["CMD", "true"], interval: "1h", start_period: "1m", start_interval: "1s" };
+
 const NAMES = ["alpha", "bravo", "coral", "delta", "ember"];
 
 /** How a service relates to an earlier, lasting one. */
@@ -185,7 +188,7 @@ function renderService(name: string, { services }: Draft) {
       ? {
         command: ["sh", "/start"],
         restart: "unless-stopped",
-        healthcheck: { test: ["CMD", "true"], interval: "1s" },
+        healthcheck: HEALTH,
       }
       : { command: ["sh", "-c", `echo ${name} run >>/runs/hooks`] },
   };
