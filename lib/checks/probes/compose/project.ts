@@ -357,6 +357,14 @@ export function needsWholeUp({ config, services, isApplied }: Project): boolean 
     (outdated.length > 0 || services.some(({ run }) => run === "pending"));
 }
 
+/** Whether the project is known to have been brought up with its present files. */
+export function matchesFiles({ services }: Project): boolean {
+  const containers = services.flatMap((service) => service.containers);
+  return containers.length > 0 &&
+    !containers.some((each) => isOutdated(each) || each.difference === "unknown") &&
+    services.every(({ run = "done" }) => run === "done");
+}
+
 /** Remembers that the present containers come from the present files. Never rejects. */
 export async function rememberProject(
   { config, services, resources }: Project,

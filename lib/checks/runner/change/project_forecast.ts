@@ -9,7 +9,14 @@ import type { ProbeContext } from "../../check_type.ts";
 import { type ComposeDraft, nameImage, readConfig } from "../../probes/compose/config.ts";
 import { findNameClash } from "../../probes/compose/name_clash.ts";
 import { listVariableFiles, type ProjectSpec } from "../../probes/compose/spec.ts";
-import { isOutdated, type Project, readProject } from "../../probes/compose/project.ts";
+import {
+  isOutdated,
+  matchesFiles,
+  type Project,
+  readProject,
+  rememberProject,
+  type UnreadProject,
+} from "../../probes/compose/project.ts";
 import { planProject, planRestart, withRestarting } from "../../repairs/compose/plan.ts";
 import {
   isMountedAlone,
@@ -53,7 +60,7 @@ export async function forecastProject(
 ): Promise<string> {
   const isRead = [...spec.paths, ...listVariableFiles(spec)].includes(path);
   const draft = isRead ? findDraft(path, plan) : undefined;
-  const project = await readProject(spec, context, draft);
+  const project = await readAsChange(spec, context, draft);
   const raw = await readConfig(spec, context, { draft, isRaw: true });
   const refusal = draft && !isRollback && project.config &&
     (findStartFirstRefusal(project.config) ?? findResourceRefusal(project, raw) ??
@@ -89,6 +96,25 @@ export async function forecastProject(
   if (draft === undefined) return text;
   const containers = project.services.flatMap((service) => service.containers);
   return text ? text + describeRisks(project.config, containers) : ", which changes no container";
+}
+
+/**
+ * Reads a project as its change will. That first runs the project's check, which remembers a project that was started
+ * by hand. Only that memory shows what the new file changes, such as a network.
+ */
+async function readAsChange(
+  spec: ProjectSpec,
+  context: ProbeContext,
+  draft: ComposeDraft | undefined,
+): Promise<Project | UnreadProject> {
+  const project = await readProject(spec, context, draft);
+  const isAdopted = draft && context.memory && project.config && project.isApplied === undefined &&
+    project.services.some(({ containers }) => containers.length > 0);
+  if (!isAdopted) return project;
+  const present = await readProject(spec, context);
+  if (present.config === undefined || !matchesFiles(present)) return project;
+  await rememberProject(present, context);
+  return await readProject(spec, context, draft);
 }
 
 /** The project after a change of the env file of some services. */

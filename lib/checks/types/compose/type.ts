@@ -31,7 +31,7 @@ import {
   listUnknownProfiles,
 } from "../../probes/compose/faults.ts";
 import {
-  isOutdated,
+  matchesFiles,
   type Project,
   readProject,
   rememberProject,
@@ -162,9 +162,7 @@ async function readStarted(
     const project = await readProject(spec, context);
     if (project.config === undefined) return project;
     const containers = project.services.flatMap((service) => service.containers);
-    const isComplete = containers.length > 0 &&
-      !containers.some((each) => isOutdated(each) || each.difference === "unknown") &&
-      project.services.every(({ run = "done" }) => run === "done");
+    const isComplete = matchesFiles(project);
     if (isComplete || isRepaired) await rememberProject(project, context);
     if (isRepaired && !isComplete) {
       // What the repair has left is now only doubtful.
