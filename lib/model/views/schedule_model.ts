@@ -11,6 +11,7 @@ import type { TargetedMember } from "../target.ts";
 import { embedReason } from "../private_span.ts";
 import {
   boolean,
+  checked,
   count,
   type Decoded,
   list,
@@ -60,7 +61,19 @@ export const VERSION_FIELDS = {
   counter: open(count()),
   /** Distinguishes concurrent versions that have the same counter. */
   hash: admin(TOKEN, "digest"),
+  /**
+   * Set while a deployment derives this version from the entry: the version of its stage, one that members keep
+   * from an earlier stage, or the committed one. Each also has a hash of its own.
+   */
+  phase: open(trailing(oneOf(["staged", "kept", "committed"]))),
 };
+
+/** For decoders: a version with its phase. Up to 0.14.0, only the end of the hash says it. */
+export function withPhase(version: ScheduleVersion): ScheduleVersion {
+  const ends = [["++", "kept"], ["+", "staged"], ["=", "committed"]] as const;
+  const phase = version.phase ?? ends.find(([end]) => version.hash.endsWith(end))?.[1];
+  return phase ? { ...version, phase } : version;
+}
 
 /** One check of a schedule, in short. */
 export type ScheduledCheck = Decoded<typeof SCHEDULED_CHECK>;
@@ -111,7 +124,7 @@ export type ScheduleInfo = Decoded<typeof SCHEDULE_INFO>;
 export const SCHEDULE_INFO = record({
   ...SETTINGS_FIELDS,
   name: open(SCHEDULE_NAME),
-  version: record(VERSION_FIELDS),
+  version: checked(record(VERSION_FIELDS), withPhase),
   /** The node through which this version was added. */
   writer: open(NODE_NAME),
   /** The name of the trusted key that signed it. */
@@ -173,14 +186,16 @@ export interface DeploymentEnd {
   readonly errorLine?: string | undefined;
 }
 
-const STAGED_MARK = "+";
-
 /**
  * The version that members in a stage report in their runs. Its hash differs, so that no release confuses it
  * with the old version. `keptIndex` selects one of the stage's `kept` versions.
  */
 export function stagedVersion({ counter, hash }: ScheduleVersion, keptIndex = -1): ScheduleVersion {
-  return { counter, hash: hash + STAGED_MARK.repeat(keptIndex + 2) };
+  return {
+    counter,
+    hash: hash + "+".repeat(keptIndex + 2),
+    phase: keptIndex < 0 ? "staged" : "kept",
+  };
 }
 
 /** The index of the `kept` version that a member runs; -1 if there is none. */
@@ -193,17 +208,17 @@ export function findKeptIndex(
 
 /** The version that all members run from the commit of a stage until the entry that follows it. */
 export function committedVersion({ counter, hash }: ScheduleVersion): ScheduleVersion {
-  return { counter, hash: `${hash}=` };
+  return { counter, hash: `${hash}=`, phase: "committed" };
 }
 
 /** Whether a version is a `committedVersion`. */
-export function isCommittedVersion({ hash }: ScheduleVersion): boolean {
-  return hash.endsWith("=");
+export function isCommittedVersion({ phase }: ScheduleVersion): boolean {
+  return phase === "committed";
 }
 
 /** Whether a run was of a version that was being rolled out. */
-export function isStagedVersion({ hash }: ScheduleVersion): boolean {
-  return hash.endsWith(STAGED_MARK);
+export function isStagedVersion({ phase }: ScheduleVersion): boolean {
+  return phase === "staged" || phase === "kept";
 }
 
 /** A schedule with the version and the checks that a member runs. */
