@@ -25,7 +25,7 @@ import { EndedElsewhere, Overtaken } from "./session.ts";
 import type { DeployTransaction } from "./transaction.ts";
 import { DeploymentUntested } from "./turns.ts";
 import { type AbortOrder, unwind, type UnwoundDeployment } from "./unwind.ts";
-import { recordRecovery } from "./verified_rollback.ts";
+import { inspectAfterClose, recordRecovery } from "./verified_rollback.ts";
 
 /** Handles an error from before the commit. Raises it again if the command can be repeated to continue. */
 export async function rollBack(
@@ -55,9 +55,11 @@ export async function rollBack(
     }
     throw error;
   }
-  await noteOutcomes(running, await unwind({ ...running, turn }, order));
+  const unwound = await unwind({ ...running, turn }, order);
+  await noteOutcomes(running, unwound);
   await closeDeployment(session, transaction);
   await awaitFinalRuns(session, steps);
+  await inspectAfterClose(running, unwound.unrecovered ?? []);
   const isUnproven = error instanceof DeploymentUnverified || error instanceof DeploymentUntested;
   return isUnproven ? "incomplete" : "failed";
 }

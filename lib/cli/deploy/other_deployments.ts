@@ -30,8 +30,8 @@ import { REPEAT_MS } from "./member_poll.ts";
 import { verifyRecord } from "./verified_record.ts";
 import {
   findUnrecovered,
+  inspectAfterClose,
   recordRecovery,
-  type Recoveries,
   withUnrecovered,
 } from "./verified_rollback.ts";
 
@@ -115,10 +115,15 @@ export async function endUnfinished(
     : await abortDeployment(session, { from, cause });
   // A retry must know the damage, but a corrected version must not wait for a recovery.
   const isAsked = withdrawn.length > 0;
-  const recoveries = isAsked || session.deployment.rollbackEnd === undefined
-    ? await verifyRollback(session, reported, { isUrgent: !isAsked })
-    : reported;
+  const isVerified = isAsked || session.deployment.rollbackEnd === undefined;
+  const running = { session, judge: new DeploymentJudge(session) };
+  const changed = (await readStaged(session)).flatMap((it) => it.versions.stage?.nodes ?? []);
+  const reach = { step: deployment.turn, changed, wait: isAsked ? "watch" : "none" } as const;
+  const unrecovered = isVerified ? await findUnrecovered(running, reported, reach) : [];
+  const recoveries = withUnrecovered(reported, unrecovered);
+  if (isVerified) await recordRecovery(session, recoveries);
   const written = await closeDeployment(session);
+  if (isAsked) await inspectAfterClose(running, unrecovered);
   const print = context.settings.output === "text" ? context.print : context.printError;
   for (const { failures, lasting } of recoveries.values()) {
     print(
@@ -141,24 +146,4 @@ export function hasLeftSecret(
       stagedVersion !== undefined && findVersion(deployment.secrets, name) === stagedVersion &&
       promotesSecret(deployment, name)
     );
-}
-
-async function verifyRollback(
-  session: DeploymentSession,
-  reported: Recoveries,
-  { isUrgent }: { readonly isUrgent: boolean },
-): Promise<Recoveries> {
-  const judge = new DeploymentJudge(session);
-  const changed = (await readStaged(session)).flatMap(({ versions }) =>
-    versions.stage?.nodes ?? []
-  );
-  const reach = {
-    step: session.deployment.turn,
-    changed,
-    wait: isUrgent ? "none" : "watch",
-  } as const;
-  const unrecovered = await findUnrecovered({ session, judge }, reported, reach);
-  const recoveries = withUnrecovered(reported, unrecovered);
-  await recordRecovery(session, recoveries);
-  return recoveries;
 }

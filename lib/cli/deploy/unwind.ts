@@ -34,6 +34,8 @@ export interface AbortOrder {
 /** How the rollback has ended. */
 export interface UnwoundDeployment {
   readonly recoveries: Recoveries;
+  /** What the last inspection has found. */
+  readonly unrecovered?: readonly DeployFailure[];
   /** As `listFixHolders`. */
   readonly fixHolders: readonly (readonly string[])[];
 }
@@ -68,6 +70,7 @@ export async function unwind(
   }
 
   let [whole, recoveries]: [Recoveries | undefined, Recoveries] = [undefined, new Map()];
+  let failures: readonly DeployFailure[] = [];
   while (true) {
     const isUnawaited = session.deployment.state !== "running" && whole === undefined;
     const next: Withdrawal | undefined = isUnawaited
@@ -84,7 +87,7 @@ export async function unwind(
       } else await recordStop(running, order, facts, next);
       recoveries = whole ?? await awaitWithdrawal(running);
     }
-    const failures = await findUnrecovered(running, recoveries, {
+    failures = await findUnrecovered(running, recoveries, {
       step: turn,
       changed,
       wait: "watch",
@@ -98,7 +101,11 @@ export async function unwind(
     facts = { ...facts, failures: mark(failures), passing };
   }
   if (whole === undefined) await recordStop(running, order, facts);
-  return { recoveries, fixHolders: listFixHolders(session.deployment, facts) };
+  return {
+    recoveries,
+    unrecovered: failures,
+    fixHolders: listFixHolders(session.deployment, facts),
+  };
 }
 
 /** Writes into the record that the deployment has failed, and stays unfinished. */

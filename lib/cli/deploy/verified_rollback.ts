@@ -61,14 +61,33 @@ export async function findUnrecovered(
   const isDone = (failures: readonly DeployFailure[]) => failures.length === 0;
   const poll = { read, isDone, timeoutMs: wait === "none" ? 0 : RECOVERY_MS, intervalMs: RETRY_MS };
   const failures = await pollUntil(context, poll);
-  const isWatched = wait === "watch" && hasRestarted &&
-    session.deployment.steps.some((it) =>
-      recoveries.has(it.schedule) && (it.stageDelayMs ?? it.canaryWatchMs) !== 0
-    );
-  if (failures.length > 0 || !isWatched) return failures;
+  const isDue = wait === "watch" && hasRestarted && isWatched(session);
+  if (failures.length > 0 || !isDue) return failures;
   session.announce(`  verifying the rollback for ${formatDuration(ROLLBACK_WATCH_MS)}`);
   await pause(Math.max(0, watchEndMs - clock.nowMs()), context.timers, context.interrupted);
   return await pollUntil(context, poll);
+}
+
+/**
+ * Closing a deployment makes its members run the schedules, which starts a dead service once more. The status would
+ * then pass until the next run. So if one of the `unrecovered` checks has a repair, the members are inspected again.
+ */
+export async function inspectAfterClose(
+  { session, judge }: { readonly session: DeploymentSession; readonly judge: DeploymentJudge },
+  unrecovered: readonly DeployFailure[],
+): Promise<void> {
+  if (!unrecovered.some(({ hasRepair }) => hasRepair) || !isWatched(session)) return;
+  const { context: { timers, interrupted }, deployment: { turn: step } } = session;
+  session.announce(`  verifying a further repair for ${formatDuration(ROLLBACK_WATCH_MS)}`);
+  await pause(ROLLBACK_WATCH_MS, timers, interrupted);
+  await judge.inspect({ step, nodes: [], ends: "rollback" }).catch((error) => {
+    if (!(error instanceof DeploymentFailed)) throw error;
+  });
+}
+
+/** False if the operator has turned off the watch of each schedule that had a stage. */
+function isWatched({ deployment: { steps } }: DeploymentSession): boolean {
+  return steps.some((it) => it.stages && (it.stageDelayMs ?? it.canaryWatchMs) !== 0);
 }
 
 /** Adds each failure to its schedule, or to the first one if its own was not rolled back. */

@@ -97,6 +97,25 @@ Deno.test("the restored release is watched, also if its supervisor starts it aga
   assertMatch(await shop.run("deployments"), /not recovered/);
 });
 
+Deno.test("the status fails if the restored release dies after each start", async () => {
+  const role = (release) => ({
+    conf: managed("/srv/release", release),
+    runs: { type: "service", name: "shop", running: true, repair: true, restart_after: "conf" },
+  });
+  using shop = await startShop(1, role);
+  const [host] = shop.hosts;
+  host.linux.write(`${UNIT_FOLDER}/shop.service`, "[Service]\nExecStart=serve\n");
+  await host.linux.run("systemctl daemon-reload");
+  const { serve } = host.linux.programs;
+  host.linux.programs.serve = (call) => {
+    if (host.started.includes("late")) shop.later(8_000, () => host.end());
+    return serve(call);
+  };
+  assertMatch(await shop.deploy(role("late"), 1), /rolled back, not recovered/);
+  await shop.world.pass(12_000);
+  await shop.run("status", 1);
+});
+
 Deno.test("a service that starts for the first time is watched", async () => {
   using shop = await startShop(2);
   for (const { linux } of shop.hosts) await linux.run("systemctl stop shop");
