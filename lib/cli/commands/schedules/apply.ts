@@ -41,6 +41,7 @@ import { makeConfirmation } from "../entries.ts";
 export async function planApply(context: ContextOf<"apply">): Promise<PlannedChange> {
   const { argument = "", dryRun, showsFiles } = context.settings;
   const listing = await listFleet(context, argument, await readSource(context, argument));
+  const staging = isStaged(context, listing) && await import("../deploy/deploy.ts");
   const names = listing.selected.map(({ name }) => name);
   const [cluster, running] = await Promise.all([
     readCluster(context, { names, all: true }),
@@ -49,9 +50,7 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
   const file = await readFleetFile(context, listing, cluster);
   if (file === undefined) return planNothing(invalidChecks(context));
   const { wanted } = file;
-  if (isStaged(context, listing)) {
-    return await (await import("../deploy/deploy.ts")).planInStages(context, file, argument);
-  }
+  if (staging) return await staging.planInStages(context, file, argument);
   const { steps, secrets, signer, unlisted, untouched, mistakes } = await compareFleet(
     context,
     file,

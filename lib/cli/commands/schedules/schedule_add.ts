@@ -39,6 +39,7 @@ export async function addSchedule(
   given: ContextWith<"files" | "resetsOmitted" | "dryRun" | "rollout" | KeptField>,
   name: string,
 ): Promise<number> {
+  const staging = given.settings.rollout && await import("../deploy/deploy.ts");
   const signer = await signerOf(given);
   const [cluster, running] = await Promise.all([
     readCluster(given, { names: [name], all: true }),
@@ -57,10 +58,7 @@ export async function addSchedule(
   const source = settings.files![0]!;
   const origin = { ...await locateFile(context, source), isRole: true };
   const file = { origin, wanted: [read], listsAllSchedules: false };
-  if (settings.rollout !== undefined) {
-    const { planInStages } = await import("../deploy/deploy.ts");
-    return await (await planInStages(context, file, source)).send();
-  }
+  if (staging) return await (await staging.planInStages(context, file, source)).send();
   const plan = withSignature(await planChange(context, draft, facts), signer);
   const staying: Stored[] = [];
   for (const each of mayConflict ? cluster.schedules : []) {

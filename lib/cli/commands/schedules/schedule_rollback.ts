@@ -15,6 +15,7 @@ import { signerOf } from "../../signed_submission.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { readCurrentVersions } from "../secrets/secret_requests.ts";
 import { unknownSchedule } from "../../../monitoring/collectors/selection.ts";
+import type { FleetFile } from "./fleet_reader.ts";
 import { resumeAfterRollback } from "./rollback_halt.ts";
 import { AUTO } from "./schedule_voters.ts";
 import {
@@ -35,9 +36,10 @@ import { readOpenDeployments } from "../../deploy/session.ts";
 
 /** Rolls the schedule `name` back. Returns the exit code. */
 export async function rollBack(context: ContextOf<"schedule">, name: string): Promise<number> {
+  const { rollout } = context.settings;
+  const staging = rollout && await import("../deploy/deploy.ts");
   const signer = await signerOf(context);
   const facts = await readFacts(context, name);
-  const { rollout } = context.settings;
   const endsStage = facts.versions.stage && !(rollout && isStagedRollback(facts));
   if (endsStage && rollout) {
     warn(
@@ -46,7 +48,10 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
     );
   }
   const plan = endsStage ? planToEndStage(context, facts) : restoring(context, facts);
-  if (rollout && !endsStage) return await deployRestored(plan);
+  if (staging && !endsStage) {
+    const file = await toRestoredFile(plan);
+    return await (await staging.planInStages(context, file, file.rollback!)).send();
+  }
   warnOfForeignVersion(plan, signer);
   const id = endsStage && !context.settings.dryRun ? facts.versions.stage!.deployment : undefined;
   const view = id && (await readOpenDeployments(context)).find((it) => it.deployment.id === id);
@@ -75,16 +80,14 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
   return status;
 }
 
-/** Deploys the version that a plan restores. Returns the exit code. */
-async function deployRestored({ context, name, next }: Plan): Promise<number> {
+/** The version that a plan restores, as a file to deploy. Warns of the secrets that stay. */
+async function toRestoredFile({ context, name, next }: Plan): Promise<FleetFile> {
   const { secrets: _secrets, restoration: _files, ...definition } = next.present!;
   await warnOfChangedSecrets(context, { name, definition: next.present! });
   const draft = { ...definition, name, restores: next.present! };
   const rollback = `schedule rollback ${name}`;
   const wanted = [{ context, place: `schedule ${name}`, draft }];
-  const { planInStages } = await import("../deploy/deploy.ts");
-  const file = { wanted, listsAllSchedules: false, rollback };
-  return await (await planInStages(context, file, rollback)).send();
+  return { wanted, listsAllSchedules: false, rollback };
 }
 
 /**
