@@ -9,6 +9,7 @@
 import { createHash } from "node:crypto";
 import { UsageError } from "../../base/errors.ts";
 import { supports } from "../../base/features.ts";
+import type { Clock, Random } from "../../base/platform/runtime.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
   coversMember,
@@ -27,15 +28,25 @@ import {
   type StoredSilence,
 } from "../../monitoring/silences/entry.ts";
 import { listCovered } from "../../monitoring/silences/member_ends.ts";
-import type { SilenceChangesOptions } from "./silence_changes.ts";
+import type { ApiClient } from "./api_client.ts";
+import type { EntryWriter } from "./entry_changes.ts";
+
+/** What a client needs to write silences. */
+export interface SilenceClient {
+  readonly api: ApiClient;
+  readonly writer: EntryWriter;
+  readonly author: string;
+  readonly clock: Clock;
+  readonly random: Pick<Random, "bytes">;
+}
 
 /** One command's ends. Its methods reject with `UsageError`, and as `ApiClient` does. */
 export class MaintenanceEnds {
-  readonly #options: SilenceChangesOptions;
+  readonly #options: SilenceClient;
   readonly #members: readonly MemberInfo[];
   readonly #needsCopies: boolean;
 
-  constructor(options: SilenceChangesOptions, members: readonly MemberInfo[]) {
+  constructor(options: SilenceClient, members: readonly MemberInfo[]) {
     this.#options = options;
     this.#members = members;
     this.#needsCopies = members.some((it) => it.runsGossipcheck && !supports(it, "memberEnds"));

@@ -11,7 +11,6 @@ import {
   periodAt,
   SILENCE_COLLECTIONS,
 } from "../../monitoring/silences/entry.ts";
-import type { Clock, Random } from "../../base/platform/runtime.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
@@ -34,8 +33,7 @@ import { type From, fromTimeMs } from "../../model/views/since.ts";
 import { describeSilencedMembers } from "../../model/views/text/silence_scopes.ts";
 import { isoTime } from "../../model/views/text/times.ts";
 import type { ApiClient } from "./api_client.ts";
-import type { EntryWriter } from "./entry_changes.ts";
-import { MaintenanceEnds } from "./maintenance_ends.ts";
+import { MaintenanceEnds, type SilenceClient } from "./maintenance_ends.ts";
 
 export { listWhollyAccepted, newSilenceId };
 
@@ -70,12 +68,7 @@ const UNUSED: Readonly<Record<SilenceKind, readonly (keyof SilenceOrder)[]>> = {
   accept: ["hold", "from", "cron"],
 };
 
-export interface SilenceChangesOptions {
-  readonly api: ApiClient;
-  readonly writer: EntryWriter;
-  readonly author: string;
-  readonly clock: Clock;
-  readonly random: Pick<Random, "bytes">;
+export interface SilenceChangesOptions extends SilenceClient {
   /** Called with each name that matches nothing, before anything is written. */
   readonly warn: (problem: string) => void;
   /** How the user writes the field `force`, such as `-force`. */
