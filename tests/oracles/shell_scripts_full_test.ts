@@ -21,6 +21,7 @@ const IGNORED_RULES = {
 const UNQUOTED = `
   automatic batch brought exclude GOSSIPCHECK_PACKAGES ids installs left level line marks old omitted
   others package_file packages planned purges removals request scope stat holds lifted unholds unlocked
+  create names
   command GOSSIPCHECK_FOLLOW marked native operation pid process signal status
 `.trim().split(/\s+/);
 
@@ -38,6 +39,7 @@ const INTENDED: readonly [number[], RegExp, string][] = [
   [[2154], /"\$(preferences|lists)"/, "the output of apt-config sets them"],
   [[2046], /wc -c|\$work\/removable|Names=|select_listed/, "a number, or a list of names"],
   [[2046], /\$\(printf '%s\/(stat|cmdline|exe) '/, "a list of files in /proc"],
+  [[2046], /\$\(echo "\$awaited"/, "a list of the names of services"],
   [[2094], /word<word/, "two placeholders"],
   [[2094], /exec 7>"\$file" 8<"\$file"/, "it is read only after it has been written"],
   [[2164], /cd "\$from"/, "an action also runs if the daemon's directory is gone"],

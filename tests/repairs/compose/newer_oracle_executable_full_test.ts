@@ -2,4 +2,4 @@
 import { makeOracleTrials } from "./oracle/oracle.ts";
 import { testNewerCompose } from "./run_trials.ts";
 
-await testNewerCompose("Compose 5.5 as the oracle", makeOracleTrials("101-200"));
+await testNewerCompose("Compose 5.5 as the oracle", makeOracleTrials("0,101-200"));

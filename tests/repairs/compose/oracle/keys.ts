@@ -23,7 +23,7 @@ const NETWORK = { needsNetwork: true };
 const hook = (kind) =>
   two(
     (name) => [{ command: ["sh", "-c", `echo ${name} ${kind} >>/runs/hooks`] }],
-    (name) => [{ command: ["sh", "-c", `echo ${name} ${kind} >>/runs/hooks`], user: "root" }],
+    (name) => [{ command: ["sh", "-c", `echo ${name} ${kind} >>/runs/hooks`], user: "0" }],
     NEW,
   );
 
@@ -98,7 +98,10 @@ export const SERVICE_KEYS: Record<string, KeyValues> = {
   user: two("0", "1000:1000"),
   userns_mode: two("host", "host"),
   uts: two("", ""),
-  volumes: two(["data:/data"], ["/anonymous", { type: "tmpfs", target: "/three" }]),
+  volumes: two(
+    ["data:/data"],
+    ["/anonymous", { type: "bind", source: "./page", target: "/three" }],
+  ),
   working_dir: two("/tmp", "/www"),
   "x-note": two("one", "two"),
 };

@@ -50,8 +50,30 @@ interface Draft {
   inline: number;
 }
 
-/** The two Compose files of a seed. `isNew` allows the keys that Debian's Compose rejects. */
+/** A project in which two services have each safe key, with different values. */
+function makeFull(choice: number, isNew: boolean): Draft {
+  const all = (table, value) =>
+    Object.fromEntries(
+      Object.keys(table).filter((key) => key !== "pre_start" && (isNew || !table[key].isNew))
+        .map((key) => [key, value]),
+    );
+  const make = (value): Service => ({
+    ...{ role: "lasting", release: 1, replicas: 1, startsFirst: false, relations: {} },
+    ...{ keys: all(SERVICE_KEYS, value), deploy: all(DEPLOY_KEYS, value) },
+  });
+  return {
+    services: { alpha: make(choice), bravo: make(1 - choice) },
+    networks: { default: {}, back: { ...all(NETWORK_KEYS, choice), name: 0 } },
+    ...{ volume: all(VOLUME_KEYS, choice), inline: choice },
+  };
+}
+
+/**
+ * The two Compose files of a seed. With the seed 0, each key changes. `isNew` allows the keys that Debian's Compose
+ * rejects.
+ */
 export function generatePair(seed: number, isNew: boolean) {
+  if (seed === 0) return { before: render(makeFull(0, isNew)), after: render(makeFull(1, isNew)) };
   const random = new SeededRandom(`compose ${seed}`);
   const [below, pick] = [(bound) => random.below(bound), (all) => random.pick(all)];
   const pickKey = (table) => pick(Object.keys(table).filter((key) => isNew || !table[key].isNew));
