@@ -93,7 +93,7 @@ export const ONE_SHOT_TRIALS: typeof MAIN_ONE_SHOT_TRIALS = {
     });
     const hint = /base .*has ended with exit 0 \(if it is meant to end, give it restart: \\?"no/;
     assertMatch((await project.release(file({}))).file, hint);
-    const added = await tryShell(project.host, `gcheck add -file - compose ${TestProject.PATH}`);
+    const added = await tryShell(project.host, `gcheck add compose ${TestProject.PATH}`);
     assertMatch(added.stderr, hint);
     assertMatch((await project.release(file({ restart: "no" }))).file, /^repaired/);
   },
