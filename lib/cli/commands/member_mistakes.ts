@@ -6,9 +6,9 @@ import type { Warning } from "../../base/errors.ts";
 import { isObject } from "../../base/data_formats/json_values.ts";
 import { quote } from "../../base/quote.ts";
 import { formatProblem } from "../../checks/language/problems.ts";
-import { findRepair } from "../../checks/repairs/traits.ts";
 import { listTemplates } from "../../checks/templates/packed.ts";
 import { readTarget, SECTION_KEY } from "../../checks/variables/sections.ts";
+import { isSubscriber } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
 import { listKeys } from "../../model/member_values.ts";
 import { isPattern, matchesPattern } from "../../model/node_patterns.ts";
@@ -147,8 +147,9 @@ function hasMemberFile(check: Check): boolean {
   return isCronFile(check) || hasRawContent(check) || listMemberTemplates(check).length > 0;
 }
 
+/** Whether a check is a service that names its own files. The small client has no registry to ask. */
 function hasServiceFiles(check: Check): boolean {
-  return check.action !== undefined && findRepair(check)?.listFileMistakes !== undefined;
+  return isSubscriber(check) && "path" in check.fields;
 }
 
 function isCronFile({ fields: { path } }: Check): boolean {

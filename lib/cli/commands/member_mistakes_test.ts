@@ -37,7 +37,7 @@ Deno.test("mistakes: a pull_policy that no repair follows is a known mistake", a
     const found = await reviewOnMembers(
       [
         { name: "file", type: "file_equals", action: ":", fields: { ...fields, content } },
-        { name: "shop", type: "compose", action: ":", fields },
+        { name: "shop", type: "compose", action: ":", fields: { ...fields, reload_after: "file" } },
       ],
       [],
     );
