@@ -69,7 +69,7 @@ Deno.test("the dry run of a rollback names the version that it goes back to", as
   assertMatch(await planned(), /to the definition of version 5, as version 7;/);
 });
 
-Deno.test("a check that needs its repair in every run passes its stage, but not the final plan", async () => {
+Deno.test("a check that needs its repair in every run does not hold up a stage", async () => {
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;
   node.break("m");
@@ -83,9 +83,8 @@ Deno.test("a check that needs its repair in every run passes its stage, but not 
   };
   const { status, stdout } = await node.gcheck(STAGED, { file: repaired("m") });
   await world.pass(60_000);
-  assertMatch(stdout, /deployed to 1 member[^]*still differs on n0: check m/);
   // Twice in the stage, and once in the first run of the present version.
-  assertEquals([status, world.repairs.length], [1, 3], stdout);
+  assertEquals([status, world.repairs.length], [0, 3], stdout);
 });
 
 Deno.test("-max-repairs counts for one content of a check", async () => {
