@@ -94,7 +94,8 @@ Deno.test("apply fails if somebody changes its schedule, and leaves that change"
   site.write({ app: app("two") });
   const apply = await site.begin(`${APPLY} -stage-delay 1h`);
   await apply.printed(/watching (\w+)/);
-  await site.install({ app: app("three") });
+  site.write({ app: app("three") });
+  await site.run("apply fleet.json -force");
   assertMatch(await apply.end(1), /changed meanwhile/);
   await site.world.pass(10_000);
   assertEquals(site.versions(), "three three");
