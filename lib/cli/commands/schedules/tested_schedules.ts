@@ -9,13 +9,14 @@ import type { ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import type { Plan } from "./schedule_plan.ts";
 
-/** The deployments that have a client. A dry run writes nothing, and does not ask. */
+/** The deployments that have a client, and are neither committed nor aborted. A dry run writes nothing, and does not ask. */
 export async function readRunning(context: ContextWith<"dryRun">): Promise<Deployment[]> {
   if (context.settings.dryRun) return [];
   const replies = await apiOf(context).replies({ type: "open_deployments", all: false });
   return replies.flatMap((it) =>
     it.type === "deployment" && it.view.isLive ? it.view.deployment : []
-  );
+  )
+    .filter(({ state }) => state === "running");
 }
 
 /** A known mistake for each plan that would write a schedule which one of these deployments changes. */
