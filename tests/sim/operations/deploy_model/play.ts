@@ -86,8 +86,8 @@ export class Player implements Estate {
   #clients = 0;
   /** The number of deployments in earlier rounds. */
   #deployments = 0;
-  /** What the outage of the round has left before any deploy, as `#listOpen` words it. */
-  #openBefore: string[] = [];
+  /** The schedules that the outage of the round has halted before any deploy. */
+  #haltedBefore: string[] = [];
   /** The host of the balancer, unless that runs beside the database. */
   #balancer: FleetHost | undefined;
 
@@ -123,7 +123,8 @@ export class Player implements Estate {
     // The failures of the outage are facts of this round.
     this.trace = { story: this.story, round, old, wanted, commands: [], facts: [] };
     if (round.outage) await this.#playOutage(round.outage);
-    this.#openBefore = round.outage ? await this.#listOpen() : [];
+    const mayHalt = round.outage && this.story.limit === "max-failures";
+    this.#haltedBefore = mayHalt ? listHalted(await this.#listSchedules()) : [];
     this.trace.before = this.snapshot;
     if (round.followsApply) await this.#interruptApply();
     for (const [index, { end }] of round.followsCancelled?.entries() ?? []) {
@@ -234,17 +235,29 @@ export class Player implements Estate {
       return commands.every(({ end }) => end);
     });
     const last = commands.toSorted((a, b) => a.end?.atMs - b.end?.atMs).at(-1)!;
-    if (haveEnded && hasEndedDeployment(last)) {
-      last.remains = (await this.#listOpen()).filter((it) => !this.#openBefore.includes(it));
-    }
+    if (haveEnded && hasEndedDeployment(last)) last.remains = await this.#listRemains(last);
     return haveEnded;
   }
 
-  async #listOpen(): Promise<string[]> {
-    const { schedules } = JSON.parse(await this.ask("schedule list -o json"));
+  async #listSchedules(): Promise<{ name: string; state: string; staged_nodes?: string[] }[]> {
+    return JSON.parse(await this.ask("schedule list -o json")).schedules;
+  }
+
+  /** The stages and staged secrets, and the halts that only a withdrawn version can have caused. */
+  async #listRemains({ end }: Command): Promise<string[]> {
+    const { trace, story } = this;
+    const schedules = await this.#listSchedules();
     const { secrets } = JSON.parse(await this.ask("secret list -o json"));
+    const sent = Object.keys(Object.assign({}, ...trace.commands.map(({ turns }) => turns)));
+    // A version that is in place halts the repairs if it fails, and a lost member keeps its lease.
+    const isBlameless = !findApply(trace) && end!.services.every(({ answers }) => answers) &&
+      !(story.drains && this.#lasting.size > 0);
+    const halted = listHalted(schedules).filter((name) =>
+      isBlameless && !this.#haltedBefore.includes(name) &&
+      (trace.cancelled || sent.some((turn) => turn.startsWith(`${name} `)))
+    );
     return [
-      ...schedules.filter((it) => it.state === "halted").map((it) => `halt of ${it.name}`),
+      ...halted.map((name) => `halt of ${name}`),
       ...schedules.filter((it) => it.staged_nodes).map((it) => `stage of ${it.name}`),
       ...secrets.filter((it) => it.staged_version).map((it) => `staged secret ${it.name}`),
     ];
@@ -465,6 +478,10 @@ function findDeployed({ old, wanted, after, job }: Trace): Source {
     if (includes(files, wanted[schedule])) source[schedule] = wanted[schedule];
   }
   return { ...source, schema: { version: source.app.needs } };
+}
+
+function listHalted(schedules: readonly { name: string; state: string }[]): string[] {
+  return schedules.filter(({ state }) => state === "halted").map(({ name }) => name);
 }
 
 function hasMixedFiles(trace: Trace): boolean {
