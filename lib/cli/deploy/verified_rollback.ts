@@ -65,7 +65,7 @@ export async function findUnrecovered(
   if (failures.length > 0 || !isDue) return failures;
   session.announce(`  verifying the rollback for ${formatDuration(ROLLBACK_WATCH_MS)}`);
   await pause(Math.max(0, watchEndMs - clock.nowMs()), context.timers, context.interrupted);
-  return await pollUntil(context, poll);
+  return await read();
 }
 
 /**

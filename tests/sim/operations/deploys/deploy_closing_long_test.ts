@@ -42,8 +42,8 @@ Deno.test("a check that only absent members would run is refused, except in a ro
   await site.world.pass(30_000);
   site.release("one", "bad");
   const refusal = /no member can test the changed check "conf" of schedule app/;
-  assertMatch(await site.run("plan fleet.json", 3), refusal);
-  assertMatch(await site.run("deploy fleet.json", 1), /"conf" .* nothing was sent/);
+  assertMatch(await site.run("plan fleet.json", 1), refusal);
+  assertMatch(await site.run("deploy fleet.json", 1), /"conf" [^]*nothing was sent/);
   assertNotMatch(await site.run("rollback app", 3), refusal);
   site.release("three", "one");
   await site.run("deploy fleet.json", 3);
