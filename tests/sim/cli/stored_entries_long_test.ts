@@ -52,10 +52,12 @@ Deno.test("no command signs parts of a planted schedule", async () => {
     lab.write(word);
     await lab.run("deploy app.json -nodes n*");
   }
+  lab.files["pruning.json"] = { name: "site", ...fleetOf({ app: { nodes: "n*", every: "5m" } }) };
+  await lab.run("apply pruning.json");
   lab.write("good");
   lab.files["fleet.json"] = fleetOf({ app: {} });
   lab.files["other.json"] = { other: managed("/srv/other", "") };
-  lab.files["pruning.json"] = fleetOf({ other: {} });
+  lab.files["pruning.json"] = { name: "site", ...fleetOf({ other: {} }) };
   for (
     const line of [
       "deploy app.json -yes -force",

@@ -10,6 +10,7 @@ import { join } from "@std/path";
 import { targetText } from "../../../model/views/text/batch_status.ts";
 import type { ScheduleInfo, ScheduleOrigin } from "../../../model/views/schedule_model.ts";
 import { diffChecks } from "../../../operations/schedules/difference.ts";
+import { listDefinitions } from "../../../operations/schedules/versions.ts";
 import { listLeftBehind } from "../../left_behind.ts";
 import { warn } from "../../safety_checks.ts";
 import type { ContextWith } from "../context.ts";
@@ -77,7 +78,8 @@ export function isSameFleetFile(recorded: string, { path }: FileOrigin): boolean
 }
 
 /** Whether a new schedule has the target of an old one, and its checks or all that it manages. */
-function isRenamed({ versions: { present: old } }: Stored, { versions, next }: Plan): boolean {
+function isRenamed(stored: Stored, { versions, next }: Plan): boolean {
+  const old = listDefinitions(stored.versions).at(-1);
   if (old === undefined || next.present === undefined || versions.present) return false;
   const { target, checks } = next.present;
   if (targetText(old.target) !== targetText(target)) return false;

@@ -245,7 +245,10 @@ Deno.test("apply sends only the secrets that differ, and prunes only its own", a
   const mistyped = { secrets: { db: { target: "role=wbe", env: "DB" } } };
   assertMatch(await apply("", FIRST, mistyped), /^2 .*so all would lose the secret/);
   assertEquals([holders(world, FIRST), holders(world, SECOND)], ["n1,n2", ""]);
-  assertMatch(await apply("-prune", "", { schedules: {} }), /^0 schedule base removed[^\n]*\n$/);
+  assertMatch(
+    await apply("-prune", "", { schedules: {} }),
+    /^0 [^\n]*-prune keeps schedule base[^\n]*\n$/,
+  );
   assertMatch(await apply("-prune", "", { secrets: {} }), /^0 secret db removed: on 3 of 3/);
   assertEquals([holders(world, FIRST), holders(world, "by-hand")], ["", "n0"]);
 });

@@ -226,9 +226,11 @@ Deno.test("a schedule does not drain the last healthy member, and refuses what c
   }
 
   // In a fleet file, `healthy` may name a schedule that the same file adds, and none that it prunes.
+  const of = { file: "c.json", every: "1m" };
+  const first = { name: "site", schedules: { web: of } };
+  await n0.gcheck("apply f.json", { input: first, file: check("ok") });
   const apply = (healthy) => {
-    const of = { file: "c.json", every: "1m" };
-    const input = { schedules: { x: { ...of, drain: "1s", healthy }, y: of } };
+    const input = { name: "site", schedules: { x: { ...of, drain: "1s", healthy }, y: of } };
     return n0.gcheck("apply f.json -prune", { input, file: check("ok") });
   };
   const pruned = await apply("web").catch((error) => ({ stderr: `${error}` }));

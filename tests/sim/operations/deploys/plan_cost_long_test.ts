@@ -92,8 +92,10 @@ Deno.test("an unchanged schedule is not sent again, but a member that lacks it i
   for (const each of world.daemons) each.callsPass = ({ to }) => to !== "n2" && each.name !== "n2";
   await run("apply fleet.json", 3);
   const collections = [];
+  let requests = 0;
   const wrap = (client) => ({
     request(request, options) {
+      requests++;
       if (request.type === "entry") collections.push(request.collection);
       if (request.type === "put_entry") collections.push(request.entry.collection);
       return client.request(request, options);
@@ -105,5 +107,5 @@ Deno.test("an unchanged schedule is not sent again, but a member that lacks it i
   await world.pass(5_000);
   assertEquals(lab.texts("/srv/conf"), [undefined, "1", "1"]);
   await run("deploy fleet.json", 0, { wrap });
-  assert(collections.length > 0 && !collections.includes("schedules"), collections.join());
+  assert(requests > 0 && !collections.includes("schedules"), collections.join());
 });
