@@ -3,6 +3,9 @@
  * @module
  */
 
+/** The keys in `camelCase`, which the records up to 0.13.0 have beside their twins. A tag or a fact may have any name. */
+const DROPPED = /(?<!\.tags|\.facts)\.[a-z]+[A-Z]\w*\b(?=[^"]*(: \w+$| = ))/;
+
 /** Fields whose values differ from run to run, or are texts for people: only their types count. */
 export const VARYING =
   /\.(batch|address|reason|message|key|fingerprint|trusted_key|file|owed_until|version|id|cluster|cluster_id|at|since|now|text|\w+_at|\w+[a-z]At|\w+_ms)$|\.(facts|performance\[\])\.\w+$/;
@@ -52,7 +55,7 @@ export function assertStillStated(
   },
 ): void {
   const kept = new Set(after);
-  const lost = [...new Set(before)].filter((text) => !kept.has(text));
+  const lost = [...new Set(before)].filter((text) => !kept.has(text) && !DROPPED.test(text));
   if (lost.length === 0) return;
   const added = [...kept.difference(new Set(before))].slice(0, 20);
   const lines = [...lost.map((text) => `- ${text}`), ...added.map((text) => `+ ${text}`)];
