@@ -1,4 +1,4 @@
-/** The README, the release notes and the manual stay short enough to read. */
+/** The README, the release notes and the guides stay short enough to read. */
 import { assertEquals, assertGreater, assertLessOrEqual, assertNotMatch } from "@std/assert";
 import { filesBelow } from "../../scripts/docs/pages.ts";
 import { formatReleaseNotes } from "../../scripts/release/notes.ts";
@@ -13,11 +13,10 @@ Deno.test("the README has at most 220 lines", () => {
   assertLessOrEqual(read("README.md").trimEnd().split("\n").length, 220);
 });
 
-Deno.test("the manual has at most 125,000 words without the pages of types", () => {
-  const pages = filesBelow(PROJECT, "docs")
-    .filter((path) => path.endsWith(".md") && !path.startsWith("docs/reference/types/"));
-  assertGreater(pages.length, 100);
-  assertLessOrEqual(countWords(pages.map(read).join("\n")), 125_000);
+Deno.test("the guides have at most 30,000 words", () => {
+  const pages = filesBelow(PROJECT, "docs/guide").filter((path) => path.endsWith(".md"));
+  assertGreater(pages.length, 20);
+  assertLessOrEqual(countWords(pages.map(read).join("\n")), 30_000);
 });
 
 Deno.test("the release notes have at most 2,500 words, and begin with highlights and the upgrade", () => {
