@@ -33,6 +33,13 @@ const RESTRICTING_FLAGS: ReadonlyMap<string, RegExp> = new Map(Object.entries({
 const SHUTDOWN =
   /(?:^|[;&|({\n]|sh\s+-c\s)\s*['"]?(?:(?:sudo|exec|nohup|then|else|do)\s+)*(?:\S*\/)?(?:reboot|poweroff|halt|shutdown(?![^;&|\n]*\s(?:-[ck]|--show|--help)\b)|(?:tel)?init\s+[06]|systemctl\s+(?:-\S+\s+)*(?:reboot|poweroff|halt|kexec))(?![^\s;&|)'"])/;
 
+/** A known mistake in a file, or in a folder that a check names. */
+export interface FileMistake {
+  /** With its place. */
+  readonly message: string;
+  readonly check?: string | undefined;
+}
+
 /** The error for a known mistake. Its message should name the way to insist. */
 export function makeRefusal(message: string): UsageError {
   return new UsageError(`${message}; nothing was sent`);

@@ -56,7 +56,7 @@ const VARIABLES = {
 
 /** Spans that look like a field, and are none that the programs accept. */
 const NO_FIELDS = [
-  /^(append|state|group_by|exists|rate|restart): /, // of other tools
+  /^(append|state|group_by|exists|pull_policy|rate|restart): /, // of other tools
   /^(refused|unsupported|role): /, // messages and tags
   /^(command: ! |mode: 0644|free: 10%|secrets: \{\})/, // shown as mistakes, or as a whole file
 ];

@@ -20,7 +20,7 @@ import type { CommandContext, ContextOf, ContextWith } from "./context.ts";
 import { deriveContext } from "./derived_context.ts";
 import { type PlannedChange, planNothing } from "./planned_change.ts";
 import { sameOf } from "../../model/same.ts";
-import { warn } from "../safety_checks.ts";
+import { type FileMistake, warn } from "../safety_checks.ts";
 import { SCHEDULE_MAX_BYTES } from "../../operations/schedules/definition.ts";
 import { proseText } from "../../model/views/text/wrap.ts";
 
@@ -40,13 +40,6 @@ export async function readChecks(
   }
   printProblems(context, { file, problems });
   return found;
-}
-
-/** A known mistake in a file, or in a folder that a check names. */
-export interface FileMistake {
-  /** With its place. */
-  readonly message: string;
-  readonly check?: string | undefined;
 }
 
 /** A context whose `loadChecks` adds the known mistakes to `mistakes`, and leaves it to the caller to refuse them. */

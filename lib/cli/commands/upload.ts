@@ -21,10 +21,9 @@ import { pause } from "../../base/platform/on_abort.ts";
 import { listFolderWarnings } from "../folder_warnings.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
 import type { Warning } from "../../base/errors.ts";
-import type { FileMistake } from "./check_file.ts";
 import type { CommandContext, ContextWith } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
-import { askOrWarn, warn, warnOfGuesses } from "../safety_checks.ts";
+import { askOrWarn, type FileMistake, warn, warnOfGuesses } from "../safety_checks.ts";
 
 /** The number of concurrent upload requests. */
 const PARALLEL_REQUESTS = 8;

@@ -22,7 +22,7 @@ import { closeHalt } from "./halts.ts";
 import type { DeploymentSession } from "./session.ts";
 
 /** What only the client with the file has: the values of the secrets, and the versions that are in no stage. */
-export interface FileParts {
+export interface DeployedFile {
   readonly secrets: FleetSecrets | undefined;
   /** Writes the final version of a schedule. Resolves with false if that is the version in its stage. */
   store(schedule: string): Promise<boolean>;
@@ -31,7 +31,7 @@ export interface FileParts {
 /** Closes a deployment that has ended or stopped. Resolves with the entries that it has written from their stages. */
 export async function closeDeployment(
   session: DeploymentSession,
-  file?: FileParts,
+  file?: DeployedFile,
 ): Promise<Map<string, WrittenEntry>> {
   const { context, signer } = session;
   const written = new Map<string, WrittenEntry>();

@@ -9,7 +9,7 @@ import type {
 import type { DeployFailure } from "../../operations/deployments/judge/situation.ts";
 import type { Deployment } from "../../operations/deployments/record.ts";
 import type { ContextWith } from "../commands/context.ts";
-import type { FileParts } from "./closing.ts";
+import type { DeployedFile } from "./closing.ts";
 import { describeResult, printFailures, printProgress } from "./deploy_output.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import type { SecretVersions } from "./foreign_secrets.ts";
@@ -19,7 +19,7 @@ import { type RunningDeployment, ScheduleStep } from "./schedule_step.ts";
 import { toFailureRecords } from "./verified_rollback.ts";
 
 /** The deployment of one file. */
-export class DeployTransaction implements FileParts {
+export class DeployTransaction implements DeployedFile {
   readonly context: ContextWith<"forces" | "keepsCanary">;
   readonly compared: FileComparison;
   readonly steps: readonly ScheduleStep[];
@@ -44,7 +44,7 @@ export class DeployTransaction implements FileParts {
     this.steps = previews.map((it, index) => new ScheduleStep(index, it, compared.signer));
   }
 
-  get secrets(): FileParts["secrets"] {
+  get secrets(): DeployedFile["secrets"] {
     return this.compared.secrets;
   }
 

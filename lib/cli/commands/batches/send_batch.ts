@@ -42,7 +42,7 @@ import {
   signerOf,
   type UnsignedBatch,
 } from "../../signed_submission.ts";
-import { refuseMistakes, warn, warnOfGuesses } from "../../safety_checks.ts";
+import { type FileMistake, refuseMistakes, warn, warnOfGuesses } from "../../safety_checks.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf, makeTimeoutError, repliesTo } from "../daemon_replies.ts";
 import { warnOfExpiry } from "./pause.ts";
@@ -56,7 +56,6 @@ import {
   reviewTargetFlags,
 } from "../member_review.ts";
 import { dependsOnMembers, reviewOnMembers } from "../member_mistakes.ts";
-import type { FileMistake } from "../check_file.ts";
 import type { TypeLookup } from "../older_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listArtifacts } from "../../../model/artifact.ts";

@@ -15,8 +15,8 @@ import {
   parseFleetName,
   parseFleetSecrets,
 } from "../../fleet_file.ts";
-import { warn } from "../../safety_checks.ts";
-import { type FileMistake, printWarning, toFileMistake } from "../check_file.ts";
+import { type FileMistake, warn } from "../../safety_checks.ts";
+import { printWarning, toFileMistake } from "../check_file.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import type { ClusterFacts } from "./schedule_plan.ts";
 import { checkUnsetNames, readSchedule, type Wanted } from "./schedule_reader.ts";

@@ -11,8 +11,8 @@ import type { KeptVariableRecord } from "../../../model/views/records/plan_recor
 import { decodeVersions, listDefinitions } from "../../../operations/schedules/versions.ts";
 import { describeKeptVariable } from "../../../model/views/variable_changes.ts";
 import { printLine } from "../../schedule_output.ts";
-import { warn } from "../../safety_checks.ts";
-import { collectingMistakes, type FileMistake } from "../check_file.ts";
+import { type FileMistake, warn } from "../../safety_checks.ts";
+import { collectingMistakes } from "../check_file.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { findRecordedOrigin, isOfFleet } from "./origins.ts";
