@@ -69,7 +69,7 @@ export const SERVICE_KEYS: Record<string, KeyValues> = {
     isExclusive: true,
   }),
   mem_limit: two("64m", "96m"),
-  mem_reservation: two("16m", "32m"),
+  mem_reservation: two("16m", "16m"),
   mem_swappiness: two(10, 20),
   networks: two(["back"], { default: { aliases: ["any"] }, back: { priority: 1 } }, NETWORK),
   oom_kill_disable: two(false, true),
@@ -112,7 +112,11 @@ export const DEPLOY_KEYS: Record<string, KeyValues> = {
   labels: two({ a: "1" }, { a: "2" }),
   mode: two("replicated", "replicated"),
   placement: two({ constraints: ["node.role==manager"] }, { max_replicas_per_node: 1 }),
-  resources: two({ reservations: { cpus: "0.1" } }, { reservations: { cpus: "0.2" } }),
+  // The memory must be that of `mem_reservation`.
+  resources: two(
+    { reservations: { memory: "16m" } },
+    { reservations: { memory: "16m", cpus: "0.2" } },
+  ),
   restart_policy: two({ condition: "on-failure" }, { condition: "on-failure", max_attempts: 3 }),
   rollback_config: two({ parallelism: 1 }, { order: "stop-first" }),
 };
