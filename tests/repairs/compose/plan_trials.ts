@@ -62,6 +62,19 @@ export const PLAN_TRIALS: typeof MAIN_PLAN_TRIALS = {
     assertEquals(await inspect("len .Containers"), "2");
   },
 
+  async "the container that an interrupted up has left does not block the next one"(project) {
+    await project.release({ services: { web: WEB } });
+    await project.host.sh(`old=$(docker ps -qf name=shop-web-1)
+      docker inspect -f '{{range $key, $value := .Config.Labels}}{{println (print $key "=" $value)}}{{end}}' $old >/tmp/labels
+      docker create --label-file /tmp/labels --name "$old"_shop-web-1 shop:1`);
+    const { file } = await project.release({ services: { web: { ...WEB, image: "shop:2" } } });
+    assertMatch(file, /^repaired/);
+    assertEquals(
+      await project.host.sh("docker ps -a --format '{{.Names}} {{.Image}}'"),
+      "shop-web-1 shop:2",
+    );
+  },
+
   async "no step pulls a tag that is present, whatever its pull_policy"(project) {
     await startRegistry(project.host);
     const image = `${REGISTRY}/front:latest`;

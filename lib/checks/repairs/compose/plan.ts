@@ -63,7 +63,8 @@ export function planProject(
   cause: PlanCause,
   facts: RollbackFacts = {},
 ): ProjectPlan {
-  const project = withReplaceable(given, cause);
+  const leftovers = listLeftovers(given);
+  const project = withReplaceable(withoutContainers(given, leftovers), cause);
   const { config, services, isApplied, changedResources, unknownKey } = project;
   const isChange = cause !== "drift";
   const needsUp = (service: ProjectService) =>
@@ -106,6 +107,7 @@ export function planProject(
       ...forServices(project, "build", "build", built),
     ],
     changes: [
+      ...leftovers.length > 0 ? [dockerProgram(project, ["rm", "--force", ...leftovers])] : [],
       ...forServices(project, "resume", "unpause", paused),
       ...facts.hasFailedOneShot ? planStartWithoutHooks(project) : [],
       ...plan.steps,
@@ -114,6 +116,25 @@ export function planProject(
     ],
     renewed: [...plan.replaced, ...plan.started, ...restarted].filter(isRunning),
   };
+}
+
+/**
+ * The ids of the containers that an interrupted `up` has created for old ones which are still there. Their temporary
+ * names would make the next replacement fail.
+ */
+function listLeftovers({ services }: Project): string[] {
+  return services.flatMap(({ containers }) =>
+    containers.filter(({ name, status }) =>
+      status === "created" && containers.some(({ id }) => name.startsWith(`${id.slice(0, 12)}_`))
+    ).map(({ id }) => id)
+  );
+}
+
+function withoutContainers(project: Project, ids: readonly string[]): Project {
+  const services = project.services.map((service) => (
+    { ...service, containers: service.containers.filter(({ id }) => !ids.includes(id)) }
+  ));
+  return { ...project, services };
 }
 
 /**

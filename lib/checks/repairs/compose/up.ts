@@ -265,7 +265,7 @@ class UpPlanner {
     );
     if (named.length + starting.length === 0) return;
     const flags = isForced ? FORCE : "--no-start";
-    const calls: ProjectStep[] = [];
+    const calls = planEarlyStop(project, replaced);
     if (resized.length > 0) {
       calls.push(upProgram(project, "--no-start --no-recreate", listNames(resized)));
     }
@@ -298,6 +298,17 @@ function describeEffects({ created, replaced, scaled, restarted, started }: Effe
     ["restart", restarted],
     ["start", started],
   ]);
+}
+
+/**
+ * A container is killed with the one whose PID namespace it shares. Its restart policy would then race with its
+ * replacement, which fails in Docker, so it stops first.
+ */
+function planEarlyStop(project: Project, replaced: Services): ProjectStep[] {
+  const ids = replaced.filter(({ config, joined }) =>
+    config.pid?.includes(":") && replaced.some(({ name }) => joined.includes(name))
+  ).flatMap(({ containers }) => containers.map(({ id }) => id));
+  return ids.length === 0 ? [] : [dockerProgram(project, ["stop", ...ids])];
 }
 
 /** Plans the run of a one-shot service, whose dependencies are up, in a new container. */
