@@ -174,6 +174,8 @@ function renderService(name: string, { services }: Draft) {
     : [1, false];
   const lasting = Object.entries(relations).filter(([on]) => services[on]?.role === "lasting");
   const joins = lasting.some(([, kind]) => kind === "network");
+  // Compose alone may fail to replace a service that Docker restarts after the end of its PID namespace.
+  const sharesPid = lasting.some(([, kind]) => kind === "pid");
   const related = lasting.map(([on, kind]) =>
     RELATIONS[joins && kind === "links" ? "started" : kind](on)
   );
@@ -200,7 +202,7 @@ function renderService(name: string, { services }: Draft) {
     ...Object.assign({}, ...related),
     depends_on,
     deploy: {
-      ...fill(deploy, DEPLOY_KEYS, name, 0),
+      ...!sharesPid && fill(deploy, DEPLOY_KEYS, name, 0),
       ...startsFirst && !joins && { update_config: { order: "start-first" } },
       ...name === "bravo" && { replicas },
     },
@@ -209,7 +211,7 @@ function renderService(name: string, { services }: Draft) {
     ...isLasting
       ? {
         command: ["sh", "/start"],
-        restart: "unless-stopped",
+        restart: sharesPid ? "no" : "unless-stopped",
         healthcheck: HEALTH,
       }
       : { command: ["sh", "-c", `echo ${name} run >>/runs/hooks`] },
