@@ -42,11 +42,7 @@ export async function reviewOnMembers(
   const members = all.filter((each) => each.state !== "left" && isTargeted(each, target));
   const active = checks.filter(({ skip }) => !skip);
   const found = members.length > 0 ? reviewConditions(active, all) : [];
-  if (active.some(hasServiceFiles)) {
-    const { findFileMistakes } = await import("../../checks/language/files/service_files.ts");
-    const mistakes = await findFileMistakes(active);
-    found.push(...mistakes.map((each) => ({ message: formatProblem(each), isCertain: true })));
-  }
+  found.push(...await reviewServiceFiles(active));
   for (const check of active) {
     if (!hasMemberFile(check)) continue;
     const { warnOfIgnoredFiles } = await import("../../checks/language/files/ignored_files.ts");
@@ -145,6 +141,14 @@ function listSectionTargets(check: Check): Target[] {
 /** Whether a check writes a file whose effect depends on the member. */
 function hasMemberFile(check: Check): boolean {
   return isCronFile(check) || hasRawContent(check) || listMemberTemplates(check).length > 0;
+}
+
+/** The known mistakes in the files that the checks manage for a service, such as a Compose file. */
+export async function reviewServiceFiles(checks: readonly Check[]): Promise<Warning[]> {
+  if (!checks.some(hasServiceFiles)) return [];
+  const { findFileMistakes } = await import("../../checks/language/files/service_files.ts");
+  const mistakes = await findFileMistakes(checks);
+  return mistakes.map((each) => ({ message: formatProblem(each), isCertain: true }));
 }
 
 /** Whether a check is a service that names its own files. The small client has no registry to ask. */

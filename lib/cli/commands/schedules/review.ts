@@ -25,7 +25,7 @@ import type { Warning } from "../../../base/errors.ts";
 import { warn, warnOfGuesses } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
-import { reviewOnMembers } from "../member_mistakes.ts";
+import { reviewOnMembers, reviewServiceFiles } from "../member_mistakes.ts";
 import { reviewForMembers } from "../member_review.ts";
 import { reviewFolders } from "../upload.ts";
 import type { FleetFile } from "./fleet_reader.ts";
@@ -79,7 +79,13 @@ export async function reviewChange(
       withSource(place, () => checkScheduleGuard(draft, [...drafts, ...kept], members, { isKept }));
     }
     inFiles.push(...await reviewFiles(context, wanted, plan));
-    if (!changed.has(draft.name)) continue;
+    if (!changed.has(draft.name)) {
+      // Such a mistake may be why nothing changes, as with a new image under the same tag.
+      for (const { message } of await reviewServiceFiles(draft.checks)) {
+        warn(context, `schedule ${draft.name}: ${message}`);
+      }
+      continue;
+    }
     const target = reviewNewTarget(context, draft, present?.target, members);
     isInvalid ||= target.isInvalid;
     isDoubtful ||= target.isDoubtful;
