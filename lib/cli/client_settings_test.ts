@@ -59,6 +59,11 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     argument: "f",
     canaryWatchMs: 20_000,
   }],
+  [["deploy", "f", "-unset-var=a", "-unset-var=b"], {
+    command: "deploy",
+    argument: "f",
+    unsetVariables: ["a", "b"],
+  }],
   [["rollback", "web", "-to=4f9k2xq"], {
     command: "rollback",
     argument: "web",

@@ -5,6 +5,7 @@
 import { equals } from "@std/bytes";
 import { UsageError } from "../../../base/errors.ts";
 import { encodeMessage } from "../../../base/msgpack_codec.ts";
+import type { GivenVariables } from "../../../checks/language/files/load.ts";
 import { ORIGINS } from "../../../operations/deployments/origins.ts";
 import { ORIGIN, type ScheduleOrigin } from "../../../model/views/schedule_model.ts";
 import { warn } from "../../safety_checks.ts";
@@ -12,8 +13,7 @@ import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
-import type { ClusterFacts, Plan } from "./schedule_plan.ts";
-import type { Wanted } from "./schedule_reader.ts";
+import type { ClusterFacts, Draft, Plan } from "./schedule_plan.ts";
 
 /** Where a deployed file is. */
 export interface FileOrigin {
@@ -30,7 +30,10 @@ export interface FileOrigin {
 
 interface SentFile {
   readonly origin?: FileOrigin;
-  readonly wanted: readonly Pick<Wanted, "draft" | "variables">[];
+  readonly wanted: readonly {
+    readonly draft: Draft;
+    readonly variables?: GivenVariables | undefined;
+  }[];
   readonly omitted?: readonly string[] | undefined;
 }
 

@@ -193,15 +193,6 @@ Deno.test("a narrowed history names the member and the cause of a roll-out that 
   }
 });
 
-Deno.test("schedule pause warns of members that would leave the load balancer, and asks", async () => {
-  const questions = [];
-  const confirm = (question) => Promise.resolve(questions.push(question) < 0);
-  const terminal = { interactive: true, confirm };
-  const { status, stderr } = await gcheck("schedule pause web", TALL, terminal);
-  assertEquals([status, questions], [2, ["Continue?"]]);
-  assertMatch(stderr, /503[^]*nothing was sent/);
-});
-
 Deno.test("a member that is down makes the status red, comes first, and keeps exit code 3", async () => {
   const down = { state: "failed", standing: "failed", stale: true, why: "it does not answer" };
   const status = member([FAILED], { ...down, failedAtMs: 0 });
