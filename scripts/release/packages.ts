@@ -10,7 +10,8 @@ import { outputOf } from "../build/steps.ts";
 import { DOCUMENTS } from "./installed_files.ts";
 import type { Target } from "./targets.ts";
 
-const NFPM = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2";
+// 2.49.2 requires an untagged commit of github.com/anchore/ar, which not every module proxy serves.
+const NFPM = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1";
 const REVISION = "1";
 /** The runtime links to symbols of this version. */
 const GLIBC_MIN = "2.27";
