@@ -7,7 +7,7 @@ import { findWaiting } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import type { SchedulePreview } from "./preview.ts";
 

@@ -18,7 +18,7 @@ import { awaitFinalRuns } from "./ending.ts";
 import { closeHalt } from "./halts.ts";
 import { DeploymentFailed, DeploymentUnverified } from "./judge.ts";
 import { recordRefusal } from "./opening.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import type { RunningDeployment, ScheduleStep } from "./schedule_step.ts";
 import { EndedElsewhere, Overtaken } from "./session.ts";

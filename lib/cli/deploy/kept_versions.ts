@@ -10,7 +10,7 @@ import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { findProgress } from "../../operations/deployments/report.ts";
 import { warn } from "../safety_checks.ts";
 import { printFailures } from "./deploy_output.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import type { RunningDeployment } from "./schedule_step.ts";
 import { findUnrecovered, toFailureRecords } from "./verified_rollback.ts";
 

@@ -9,7 +9,7 @@ import { printable } from "../../base/printable.ts";
 import { LOSS_MS } from "../../operations/deployments/absences.ts";
 import { describeLaterStep } from "./later_step.ts";
 import { REPEAT_MS } from "./member_poll.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import type { DeploymentSession } from "./session.ts";
 import type { PlannedStep } from "./step_members.ts";
 

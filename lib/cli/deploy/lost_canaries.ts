@@ -5,7 +5,7 @@
  */
 import { isUp, type MemberInfo } from "../../model/views/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import type { SchedulePreview } from "./preview.ts";
 
 /** Those of the `victims` that are down, or have not answered the plan. */

@@ -17,7 +17,7 @@ import {
   type ScheduleProgress,
 } from "../../operations/deployments/report.ts";
 import { readRecovery } from "../../operations/deployments/rollback_reports.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import type { DeploymentSession } from "./session.ts";
 import { isChange, type PlanStep } from "./steps.ts";
 

@@ -24,7 +24,7 @@ import { DEPLOYMENTS } from "../../operations/deployments/record.ts";
 import { askReceipts } from "../commands/entries.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { MemberLines } from "./member_lines.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import type { PlanStep } from "./steps.ts";
 import { type DeploymentSession, untilAnswered } from "./session.ts";
 import { describeAbsence, describeLoss, LOSS_MS } from "../../operations/deployments/absences.ts";

@@ -5,7 +5,7 @@
 import type { DeployFailure } from "../../operations/deployments/judge/situation.ts";
 import { warn } from "../safety_checks.ts";
 import type { CommandContext } from "../commands/context.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 
 /** The most new warnings of one schedule that are named at once. */
 const WARNINGS_MAX = 5;

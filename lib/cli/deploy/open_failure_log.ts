@@ -10,7 +10,7 @@ import type { DeployFailure } from "../../operations/deployments/judge/situation
 import { nameCheck, type ScheduleCheck } from "../../operations/deployments/open_failure.ts";
 import { findStepIndex } from "../../operations/deployments/record.ts";
 import type { MemberAnswer } from "../../operations/deployments/report.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import type { DeploymentSession } from "./session.ts";
 
 /** A failing check, and the index of the step that should end its failure. */

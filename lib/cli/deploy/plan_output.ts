@@ -4,7 +4,7 @@
  */
 import { isTooOld } from "../../base/features.ts";
 import { printable } from "../../base/printable.ts";
-import { describeNames, sortNames } from "../../model/views/name_list.ts";
+import { sortNames } from "../../model/views/name_list.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import type {
   PlannedScheduleRecord,
@@ -21,6 +21,7 @@ import { secretChangeRecord } from "../commands/secrets/secret_output.ts";
 import { listPurgedByOthers, listUnmanaged } from "./dropped_subjects.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
+import { listNames } from "./member_names.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange, type PlanStep } from "./steps.ts";
 import { describeWatch, planWatch } from "./watch_times.ts";
@@ -421,12 +422,6 @@ function summarize(
     ? `no changes${isAsked ? "" : " in the definitions"}`
     : work.join(", ");
   return `Plan: ${[head, ...problems].join("; ")}.`;
-}
-
-/** The names of members, folded, and cut to the terminal unless `-v` is given. */
-export function listNames(names: readonly string[], { columns, verbose }: TextOptions): string {
-  const isCut = !verbose && columns !== undefined;
-  return describeNames(names, { terminal: true, ...isCut && { maxColumns: columns - 20 } });
 }
 
 /** Lines that wrap on a terminal, each below its own indentation. */

@@ -6,7 +6,7 @@ import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { warn } from "../safety_checks.ts";
 import type { FileComparison } from "./file_comparison.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import { previewSchedules } from "./preview.ts";
 import type { RunningDeployment } from "./schedule_step.ts";
 import { untilAnswered } from "./session.ts";

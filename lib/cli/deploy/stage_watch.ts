@@ -7,7 +7,7 @@ import { INSPECTION_INTERVAL_MS } from "../../operations/deployments/member/roun
 import { pause } from "../../base/platform/on_abort.ts";
 import { CANARY_WATCH_MS } from "../definitions/deploy.ts";
 import type { DeploymentJudge, JudgedStage, PassedStage } from "./judge.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import type { DeploymentSession } from "./session.ts";
 import { REPEAT_MS } from "./member_poll.ts";
 import { printable } from "../../base/printable.ts";

@@ -8,7 +8,7 @@ import { waive, warn } from "../safety_checks.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { findOldFailures } from "./canary.ts";
 import type { DeploymentJudge } from "./judge.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import type { SchedulePreview } from "./preview.ts";
 import type { DeploymentSession } from "./session.ts";
 import { needsUnfinishedVersion, repeats } from "../../operations/deployments/failed_tries.ts";

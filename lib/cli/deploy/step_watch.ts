@@ -10,7 +10,7 @@ import { findSecretSpan } from "../../operations/deployments/judge/failure_spans
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import type { FailingMembers, StepFacts } from "./failing_members.ts";
 import type { JudgedStage, PassedStage } from "./judge.ts";
-import { listNames } from "./plan_output.ts";
+import { listNames } from "./member_names.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import { listJudged, watchStage } from "./stage_watch.ts";
 
