@@ -27,7 +27,7 @@ import { checkType } from "../../checks/registry.ts";
 import { describeAbsence } from "../../operations/deployments/absences.ts";
 import { INSPECTION_INTERVAL_MS } from "../../operations/deployments/member/rounds.ts";
 import { pause, within } from "../../base/platform/on_abort.ts";
-import type { ChecksByMember } from "./canary.ts";
+import type { ChecksByMember } from "./member_tests.ts";
 import { DeployNotices } from "./notices.ts";
 import { findSecretSpan } from "../../operations/deployments/judge/failure_spans.ts";
 import { hasPartialOutage } from "../../operations/deployments/judge/outage.ts";

@@ -35,7 +35,7 @@ import { apiOf } from "../commands/daemon_replies.ts";
 import type { AdoptedFile } from "./moved_files.ts";
 import { joinRestoration } from "../../operations/schedules/restoration.ts";
 import { restoresOriginal } from "../../checks/repairs/traits.ts";
-import { type ChecksByMember, listTests } from "./canary.ts";
+import { type ChecksByMember, listTests } from "./member_tests.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 
 /** The change of a schedule's definition. */
