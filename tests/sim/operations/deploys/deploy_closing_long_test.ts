@@ -91,14 +91,14 @@ for (const line of ["schedule rollback app", "rollback app", "deploy fleet.json"
 
 Deno.test("a secret that a colleague creates during a deploy does not fail the final plan", async () => {
   using site = await startSite(2, { isKeyed: true });
-  const role = (text) => ({
-    ...app(text),
-    token: managed("/srv/token", '{{secrets.token | default "none"}}'),
-  });
-  await site.install({ app: role("one") });
-  const client = await site.deploy({ app: role("two") }, "-stage-delay 30s");
-  await client.printed(/stage 2 of app: (n\d)/);
-  for (const { machine } of site.webs) machine.repairMs = () => 20_000;
+  const token = { token: managed("/srv/token", '{{secrets.token | default "none"}}') };
+  // The drain delays the repairs with the new secret until after the final plan.
+  const keys = { token: { drain: "2m" } };
+  for (const { machine } of site.webs) machine.folders.put("/srv/token", "none");
+  await site.install({ token, app: app("one") }, keys);
+  site.write({ token, app: app("two") }, keys);
+  const client = await site.begin("deploy fleet.json -stage-delay 30s");
+  await client.printed(/watching (n\d)/);
   const readInput = () => Promise.resolve({ bytes: new TextEncoder().encode("new-token") });
   await site.run("secret set token -nodes n*", 0, { context: { readInput } });
   await client.end(0);
