@@ -61,6 +61,8 @@ export type CodeData =
   | { readonly type: "foreground" }
   /** The last response of an `http` check came from another host than that of its URL. `gcheck` warns of it. */
   | { readonly type: "other_host"; readonly host: string }
+  /** An `http` check has failed for the status 500. A server that is still starting answers 503, or not at all. */
+  | { readonly type: "server_error" }
   /** No value of a check with `same` has a majority. `groups` has the members of each, between `|`. */
   | {
     readonly type: "no_majority";

@@ -36,6 +36,7 @@ const CODES = list(
     broad_match: { text: part },
     foreground: { text: part },
     other_host: { text: part, host: part },
+    server_error: { text: part },
     no_majority: { text: part, noun: part, scope: part, groups: part },
   }),
   CODES_MAX,

@@ -82,6 +82,8 @@ export interface UnitPart {
   /** Whether it has ended although it should run, or has failed as a one-shot service. */
   readonly isDown?: boolean;
   readonly isLooping?: boolean;
+  /** Whether it has a health check, and passes it. */
+  readonly isHealthy?: boolean;
   /** Why it does no work, such as `is unhealthy`. */
   readonly fault?: string | undefined;
 }

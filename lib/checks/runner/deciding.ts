@@ -116,10 +116,18 @@ function withWitness(task: Task): CheckType {
 }
 
 /** Runs only the probe of a check, without waiting for dependencies or changing the task. Never rejects. */
-export async function probeOnly(original: Task, haste?: Haste): Promise<Outcome> {
+export async function probeOnly(
+  original: Task,
+  haste?: Haste,
+  endsRetries?: Probe["endsRetries"],
+): Promise<Outcome> {
   const task = { ...original, run: { ...original.run, haste, overtaken: undefined } };
   using slot = task.pipeline.checkSlots.slot(task.run);
-  const probe = { ...makeProbe(task, slot), mayRepeat: !isChangingCommand(task.check) };
+  const probe = {
+    ...makeProbe(task, slot),
+    mayRepeat: !isChangingCommand(task.check),
+    endsRetries,
+  };
   return await findProblem(task) ?? (await runProbe(task, probe, "probe")).found!.outcome;
 }
 

@@ -58,6 +58,8 @@ const NEW_FAILURE = record({
   hasRepair: optional(boolean),
   /** Whether it depends on a service of its schedule, and so sees only its own member. */
   isOfOwnService: optional(boolean),
+  /** Whether it has got the status 500. */
+  isServerError: optional(boolean),
 });
 
 const REGRESSIONS = list(NEW_FAILURE);

@@ -185,6 +185,31 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     }
   },
 
+  async "a lasting status 500 is rolled back at once, and a slow start is awaited"(project) {
+    const healthcheck = { test: ["CMD", "wget", "-qO-", "127.0.0.1"], interval: "1s" };
+    const url = "http://localhost:8080/cgi-bin/page";
+    const site = { type: "http", url, retry: { attempts: 60, delay: "1s" }, depends_on: "shop" };
+    /** Its page has this status for its first requests. */
+    const release = async (status, requests, recheck = "10s") => {
+      const page = `#!/bin/sh\necho >>/runs/count; status=200
+        [ $(wc -l </runs/count) -gt ${requests} ] || status=${status}
+        printf 'Status: %s\\r\\n\\r\\n' $status`;
+      await project.write(page, `${status}-${requests}/page`);
+      await project.host.sh("chmod +x /srv/shop/*/page");
+      const volumes = [`./${status}-${requests}:/www/cgi-bin`, "/srv/runs:/runs"];
+      const command = ["sh", "-c", `[ ${requests} = 0 ] || : >/runs/count; . /start`];
+      const file = single({ healthcheck, volumes, command });
+      return await project.release(file, { checks: { site }, fields: { recheck } });
+    };
+    await release(200, 0);
+    const bad = await release(500, 20);
+    assertMatch(bad.file, /was undone: afterwards "site" failed: .*status is 500, expected 200$/);
+    assertEquals(bad.site, "pass: ");
+    for (const slow of [[503, 12], [500, 2], [500, 12, "11s"]]) {
+      assertMatch((await release(...slow)).file, /^repaired/, String(slow));
+    }
+  },
+
   async "a first installation that fails stays, and its one-shot service is not repeated"(project) {
     const { file } = await project.release(shop("shop:1", { migration: "exit 4" }));
     assertMatch(file, /stays, since its service did not run before.*migrate ended with exit 4/);

@@ -230,6 +230,7 @@ function listParts(project: Project | UnreadProject): UnitPart[] {
         ...mayRestart && { restarts: 0 },
         isDown: run ? status === "exited" && exitCode !== 0 : hasEnded && !hasEndedUnasked,
         isLooping,
+        isHealthy: container.health === "healthy",
         isLasting: !run,
         fault: run ? undefined : describeState(container, service, spec),
       };

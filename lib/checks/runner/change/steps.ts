@@ -48,6 +48,7 @@ import {
   findCrashedPart,
   findFaultyPart,
   hasCrashedSince,
+  hasNewHealthyPart,
   type RecordedService,
 } from "./states.ts";
 import { type RunUnitCommand, SETTLE_MS, sortForRestart } from "./units.ts";
@@ -328,8 +329,10 @@ export class ChangeSteps {
     for (let round = 1;; round++) {
       this.#requireRunning();
       if (this.#listAffected().length > 0) await pause(SETTLE_MS, timers, stopping);
-      await this.#readRestarted();
-      const regression = await this.#order.verification.afterChange(started);
+      const restarted = [...await this.#readRestarted()];
+      const areReady = restarted.length > 0 &&
+        restarted.every(([old, now]) => hasNewHealthyPart(old, now));
+      const regression = await this.#order.verification.afterChange(started, { areReady });
       this.#requireRunning();
       const after = await this.#readRestarted();
       const isDisturbed = after.entries().some(([service, { state, invocation, restarts }]) =>
@@ -339,8 +342,8 @@ export class ChangeSteps {
       before = after;
       if (isDisturbed && round < VERIFICATIONS_MAX) continue;
       if (regression) {
-        const { reason, check, isLockout = false } = regression;
-        const advice = isLockout ? "" : this.#adviseSlowStart(after);
+        const { reason, check, isLockout = false, isServerError } = regression;
+        const advice = isLockout || isServerError ? "" : this.#adviseSlowStart(after);
         throw StepError.with(`afterwards ${reason}${advice}`, { check, isLockout });
       }
       // The service's check is not required to pass if it failed before for another reason, such as

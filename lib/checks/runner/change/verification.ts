@@ -3,6 +3,7 @@
  * it run, and other members open a connection to this one.
  * @module
  */
+import { RECHECK_DEFAULT_MS } from "../../../base/limits.ts";
 import { quote } from "../../../base/quote.ts";
 import { type ChangeGroup, findWaiting } from "../../../model/change_groups.ts";
 import { type Check, isAtMostWarning, isSettled, type Outcome } from "../../../model/check.ts";
@@ -12,6 +13,7 @@ import { isChangingCommand } from "../../effects.ts";
 import { probeOnly } from "../deciding.ts";
 import { BASELINE, type Haste } from "../known_failures.ts";
 import type { Task } from "../task.ts";
+import { isServerError, ServerErrors } from "./server_errors.ts";
 
 /** The delay between two attempts. */
 const RETRY_MS = 1_000;
@@ -36,6 +38,14 @@ export interface Regression {
   readonly failing: readonly string[];
   /** Set if the regression is that other members can no longer connect. */
   readonly isLockout?: boolean;
+  /** Whether `check` has got the status 500. */
+  readonly isServerError?: boolean;
+}
+
+/** What shortens the retries of the checks. */
+interface Urgency {
+  readonly haste?: Haste;
+  readonly errors?: ServerErrors | undefined;
 }
 
 /** The verification of one change. */
@@ -86,11 +96,20 @@ export class Verification {
     this.#expected = expected;
   }
 
-  /** Looks for a regression after the change. The services that the change has `started` must pass too. */
-  async afterChange(started: readonly string[]): Promise<Regression | undefined> {
-    const { lostPeers } = this.#task.pipeline;
+  /**
+   * Looks for a regression after the change. The services that the change has `started` must pass too. If they have
+   * reported that they `areReady`, only a raised `recheck` waits for the end of a lasting status 500.
+   */
+  async afterChange(
+    started: readonly string[],
+    { areReady }: { readonly areReady: boolean },
+  ): Promise<Regression | undefined> {
+    const { clock, lostPeers } = this.#task.pipeline;
     const required = [...started, ...this.#passedBefore!, ...this.#expected];
-    const regression = await this.#verify(required, this.#peers);
+    const errors = areReady && this.#recheckMs <= RECHECK_DEFAULT_MS
+      ? new ServerErrors(clock, required)
+      : undefined;
+    const regression = await this.#verify(required, this.#peers, errors);
     if (regression === undefined) lostPeers.delete(this.#digest);
     else if (regression.isLockout) lostPeers.set(this.#digest, this.#peers);
     return regression;
@@ -141,6 +160,7 @@ export class Verification {
   async #verify(
     required: readonly string[],
     peers: readonly string[],
+    errors?: ServerErrors,
   ): Promise<Regression | undefined> {
     const { pipeline: { clock, timers }, stopping } = this.#task;
     const startMs = clock.nowMs();
@@ -149,7 +169,7 @@ export class Verification {
     for (;;) {
       for (const name of stale) this.#outcomes.delete(name);
       const [reasons, reached] = await Promise.all([
-        this.#listFailing(),
+        this.#listFailing({ errors }),
         this.#connect(isReached ? [] : peers),
       ]);
       isReached ||= reached.length > 0;
@@ -157,15 +177,17 @@ export class Verification {
       if (reasons.size === 0 && isReached) return undefined;
       const failing = required.filter((name) => reasons.has(name));
       const limitMs = Math.max(this.#recheckMs, isReached || failing.length > 0 ? 0 : REACH_MS);
-      if (clock.nowMs() - startMs < limitMs && !stopping.aborted) {
+      if (clock.nowMs() - startMs < limitMs && errors?.lasting === undefined && !stopping.aborted) {
         await pause(RETRY_MS, timers, stopping);
         continue;
       }
       // Prefer a check that has run. A check without a reason was only skipped for a dependency.
-      const check = failing.find((name) => reasons.get(name) !== undefined) ?? failing[0];
+      const check = errors?.lasting ?? failing.find((name) => reasons.get(name) !== undefined) ??
+        failing[0];
       if (check !== undefined) {
         const reason = `${quote(check)} failed: ${reasons.get(check) ?? "it could not run"}`;
-        return { reason, check, failing };
+        const outcome = await this.#outcomes.get(check);
+        return { reason, check, failing, isServerError: isServerError(outcome) };
       }
       const reason = "no other member could open a connection to this one";
       return isReached ? undefined : { reason, failing, isLockout: true };
@@ -178,19 +200,19 @@ export class Verification {
    */
   async #confirmFailing(): Promise<Map<string, string | undefined>> {
     const { run: { limits, isAccepted }, pipeline: { timers }, stopping } = this.#task;
-    const failing = await this.#listFailing(BASELINE);
+    const failing = await this.#listFailing({ haste: BASELINE });
     const isUnexpected = ([name, reason]: [string, string | undefined]) =>
       reason !== undefined && limits?.hasPassed(name) && !limits.isNew(name) && !isAccepted?.(name);
     const isDown = this.#group.services.keys().every((name) => failing.has(name));
     if (isDown || !failing.entries().some(isUnexpected)) return failing;
     await pause(RETRY_MS, timers, stopping);
     for (const name of failing.keys()) this.#outcomes.delete(name);
-    return await this.#listFailing(BASELINE);
+    return await this.#listFailing({ haste: BASELINE });
   }
 
   /** Runs the checks. Resolves with the reasons of those that are worse than a warning, by check name. */
-  async #listFailing(haste?: Haste): Promise<Map<string, string | undefined>> {
-    const outcomes = await Promise.all(this.#names.map((name) => this.#probe(name, haste)));
+  async #listFailing(urgency: Urgency = {}): Promise<Map<string, string | undefined>> {
+    const outcomes = await Promise.all(this.#names.map((name) => this.#probe(name, urgency)));
     return new Map(this.#names.flatMap((name, index) => {
       const outcome = outcomes[index];
       const isMinor = this.#byName.get(name)!.severity === "warning";
@@ -201,16 +223,19 @@ export class Verification {
   }
 
   /** Runs a check once. Resolves with `undefined` if it must not run because a dependency has failed. */
-  #probe(name: string, haste: Haste | undefined): Promise<Outcome | undefined> {
+  #probe(name: string, urgency: Urgency): Promise<Outcome | undefined> {
     const probe = async (check: Check | undefined): Promise<Outcome | undefined> => {
       if (check === undefined) return undefined;
       if (check.skip || isChangingCommand(check)) return { status: "pass" };
       for (const on of check.dependsOn?.filter((on) => !this.#group.members.has(on)) ?? []) {
-        const outcome = await this.#probe(on, haste);
+        const outcome = await this.#probe(on, urgency);
         if (outcome === undefined || !isSettled(outcome)) return undefined;
         if (outcome.status === "skipped") return outcome;
       }
-      return await probeOnly(await this.#run.taskOf(name), haste);
+      const note = (outcome: Outcome) => urgency.errors?.note(name, outcome) ?? false;
+      const outcome = await probeOnly(await this.#run.taskOf(name), urgency.haste, note);
+      note(outcome);
+      return outcome;
     };
     const outcome = this.#outcomes.get(name) ?? probe(this.#byName.get(name));
     this.#outcomes.set(name, outcome);

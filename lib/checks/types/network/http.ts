@@ -169,7 +169,12 @@ export const HTTP: CheckType = defineCheckType({
         subject: answer.url.href === url.href ? url.href : `${url} (redirected to ${answer.url})`,
         exists: true,
         attributes: [
-          { name: "status", expected: fields.status, read: () => answer.status },
+          {
+            name: "status",
+            expected: fields.status,
+            read: () => answer.status,
+            code: (status) => status === 500 ? { type: "server_error" } : undefined,
+          },
           latency(fields.latency, tookMs),
           ...Object.entries(fields.headers ?? {}).map(([name, expected]) => ({
             name: `header ${name}`,

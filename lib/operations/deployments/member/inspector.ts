@@ -192,6 +192,7 @@ export class Inspector {
           isFlaky: !isOpen && (hasRelapsed || flaky.includes(check)),
           hasRepair: checks.some((it) => it.name === check && it.action !== undefined),
           isOfOwnService: ofServices.has(check),
+          ...findCode(outcome, "server_error") && { isServerError: true },
         }];
       },
     );
