@@ -102,7 +102,8 @@ export const SCHEDULE_FLAGS = {
     brief: "maximum repairs of a check per window",
     value: COUNT,
     unset: String(SCHEDULE_DEFAULTS.maxRepairs),
-    meaning: "Limit how many times a member may repair the same check within -repair-window.",
+    meaning: "Limit how many times a member may repair the same check within -repair-window. " +
+      "It neither blocks nor counts a run of a job that you start with `gcheck schedule run`.",
   },
   "repair-window": {
     field: "repairWindowMs",

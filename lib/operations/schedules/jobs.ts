@@ -56,6 +56,8 @@ export class Jobs {
   readonly #options: JobsOptions;
   readonly #records: Records;
   readonly #states = new Map<string, JobState>();
+  /** By job whose open run an operator has asked for: the checks whose repairs have started since. */
+  readonly #asked = new Map<string, Set<string>>();
 
   /** Raises `StoreError`. */
   constructor(options: JobsOptions) {
@@ -71,6 +73,7 @@ export class Jobs {
   update(name: string, schedule: Schedule | undefined): void {
     const state = this.#states.get(name);
     if (!schedule?.definition.job) {
+      this.#asked.delete(name);
       if (this.#states.delete(name)) void this.#records.put(name, undefined, { lazy: true });
       return;
     }
@@ -95,8 +98,27 @@ export class Jobs {
     this.#store(name, { ...state, deadlineMs, openedMs });
   }
 
+  /** Call this when a run starts that an operator has asked for. It stays such a run while its repairs wait. */
+  openAsked(name: string): void {
+    if (this.#states.has(name)) this.#asked.set(name, new Set());
+    this.advance(name);
+  }
+
+  /** Whether an operator has asked for the next repair of a check, so that `-max-repairs` does not apply to it. */
+  isAsked(name: string, check: string): boolean {
+    return this.#asked.get(name)?.has(check) === false && this.mayContinue(name);
+  }
+
+  /** Call this when a repair starts. Returns whether an operator has asked for it. */
+  noteRepair(name: string, check: string): boolean {
+    const isAsked = this.isAsked(name, check);
+    this.#asked.get(name)?.add(check);
+    return isAsked;
+  }
+
   /** Call this when a run has decided all checks, and none of them is due. */
   close(name: string): void {
+    this.#asked.delete(name);
     const state = this.#states.get(name);
     if (state !== undefined) this.#store(name, { times: state.times, sinceMs: this.#wallMs() });
   }

@@ -193,7 +193,7 @@ export class Planner {
   #startDue({ definition }: Schedule): void {
     const repairs = this.#due === "asked" || this.#due === "undecided";
     const isOutOfTurn = definition.timing.type === "cron" || (!!definition.job && !this.#due);
-    if (this.#due === "asked") this.#host.jobs.advance(this.#name);
+    if (this.#due === "asked") this.#host.jobs.openAsked(this.#name);
     this.#start({ probesOnly: isOutOfTurn && !repairs, isAsked: this.#due === "asked" });
   }
 

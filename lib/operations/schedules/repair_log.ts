@@ -162,16 +162,21 @@ export class RepairLog {
 
   /**
    * Returns the repair limit that blocks a repair of the check now, if any. Repairs of a warning count only
-   * against further repairs of a warning.
+   * against further repairs of a warning. If an operator has asked for the run of a job, only the back-off applies.
    */
-  findBlock(schedule: Schedule, check: string, isWarning = false): RepairBlock | undefined {
+  findBlock(
+    schedule: Schedule,
+    check: string,
+    isWarning = false,
+    isAsked = false,
+  ): RepairBlock | undefined {
     const history = this.#current(schedule, check);
     if (isRequested(schedule, history)) return undefined;
     const { startsMs, forWarning = [], endMs } = history;
     const uncounted = isWarning ? 0 : forWarning.filter(Boolean).length;
     const tries = countTries(history, isWarning);
     const { maxRepairs, repairWindowMs } = schedule.definition.brakes;
-    if (startsMs.length - uncounted >= maxRepairs) {
+    if (!isAsked && startsMs.length - uncounted >= maxRepairs) {
       const times = maxRepairs === 1 ? "once" : `${maxRepairs} times`;
       const window = formatDuration(repairWindowMs);
       const reason = `its repair ran ${times} in ${window} (-max-repairs); ` +
@@ -229,15 +234,19 @@ export class RepairLog {
     }
   }
 
-  /** Records that an action starts. Resolves when that is durable, or with the error. */
-  recordStart(schedule: Schedule, repair: RunningRepair): ReturnType<Records["put"]> {
+  /** Records that an action starts. Resolves when that is durable, or with the error. `isAsked` is as in `findBlock`. */
+  recordStart(
+    schedule: Schedule,
+    repair: RunningRepair,
+    isAsked = false,
+  ): ReturnType<Records["put"]> {
     const running = { ...repair, boot: this.#boot };
     const history = this.#current(schedule, running.check.name);
     const nowMs = this.#clock.nowMs();
     const isWarning = repair.found.outcome.status === "warning";
     return this.#store({
       ...history,
-      ...isRequested(schedule, history) ? { request: findRequest(schedule) } : {
+      ...isRequested(schedule, history) ? { request: findRequest(schedule) } : !isAsked && {
         startsMs: [...history.startsMs, nowMs],
         forWarning: [isWarning, ...history.forWarning ?? []],
       },

@@ -45,7 +45,7 @@ export async function runSchedule(
     return status;
   }
   const limited = states?.filter(({ held }) => held === "max_repairs") ?? [];
-  if (limited.length > 0) {
+  if (limited.length > 0 && !info.job) {
     const names = describeNames([...new Set(limited.map(({ node }) => node))], { terminal: true });
     printLine(
       context,

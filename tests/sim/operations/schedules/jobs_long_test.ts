@@ -1,4 +1,4 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { check, DaemonWorld, mostAtOnce, notifying, repaired } from "../../simulator/daemons.ts";
 
 const [MINUTE, HOUR] = [60_000, 3_600_000];
@@ -44,6 +44,25 @@ Deno.test("-no-repairs and -nodes narrow a run, and a repair by hand ends the al
   assertEquals([world.repairs.length, (await status(origin)).status], [1, 0]);
   assertMatch(world.web.take().join(), /RESOLVED/);
   assertEquals((await origin.gcheck("schedule run weekly -nodes n9")).status, 2);
+});
+
+Deno.test("-max-repairs neither blocks nor counts the runs that an operator starts", async () => {
+  using world = await DaemonWorld.of(1);
+  const [origin] = world.daemons;
+  const limits = "-max-repairs 1 -repair-window 12h";
+  await origin.addSchedule("backup", `-job -cron @hourly ${limits}`, repaired("dump"));
+  const countAfter = async (ms, command) => {
+    origin.break("dump");
+    if (command) assertNotMatch((await origin.gcheck(command)).stdout, /max-repairs/);
+    await world.pass(ms);
+    return world.repairs.length;
+  };
+  assertEquals(await countAfter(20_000, "schedule run backup"), 1);
+  assertEquals(await countAfter(20_000, "schedule run backup -nodes n0"), 2);
+  assertEquals(await countAfter(HOUR), 3);
+  assertEquals(await countAfter(HOUR), 3);
+  assertEquals(await countAfter(20_000, "schedule run backup"), 4);
+  assertEquals(await countAfter(HOUR), 4);
 });
 
 Deno.test("a boot does not hide a failed repair, and -retry ends its back-off", async () => {
