@@ -169,6 +169,8 @@ export interface CommandContext<Settings extends CommonSettings = CommonSettings
   readonly unreadInput?: "file" | "pipe" | undefined;
   /** Asks the person at the terminal, if `interactive`. Resolves with false after Control-C or `withdrawn`. */
   readonly confirm?: (question: string, withdrawn?: AbortSignal) => Promise<boolean>;
+  /** As `confirm`, for a question that follows Control-C. A second Control-C ends the program. */
+  readonly confirmAfterInterrupt?: (question: string) => Promise<boolean>;
   /** Reads a file with a secret, or stdin for `-`. Raises `UsageError`. */
   readonly readSecret: (path: string) => Promise<string>;
   /** The stored entries that were verified, or that the user is asked about (`stored_entries.ts`). */

@@ -241,7 +241,8 @@ export const BATCH_COMMANDS = {
         brief: "stream the output",
         on: true,
         meaning: "Stream the output while the command runs. Each line is prefixed with the name " +
-          "of its member.",
+          "of its member, and loses its color and cursor codes. On a terminal, Control-C asks " +
+          "whether to cancel the command.",
       },
       detach: {
         field: "detaches",

@@ -35,6 +35,8 @@ export interface BenchOptions {
   readonly secret?: string;
   readonly live?: boolean;
   readonly interactive?: boolean;
+  /** The answer to a question after Control-C. */
+  readonly answer?: boolean;
   /** The outcomes of local checks, by check name; default `pass`. */
   readonly outcomes?: Readonly<Record<string, CheckResult["outcome"]>>;
 }
@@ -125,6 +127,7 @@ export class CommandBench {
           new SourceFiles(new MemoryFolders(), () => Promise.resolve({ code: 1, output: "" })),
         ),
       readInput: () => Promise.resolve({ bytes: new TextEncoder().encode(file) }),
+      confirmAfterInterrupt: () => Promise.resolve(this.#options.answer ?? false),
       user: () => "ada",
       random: this.#random,
       readSecret: () => Promise.resolve(this.#options.secret ?? ""),

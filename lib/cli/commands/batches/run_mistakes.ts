@@ -18,6 +18,7 @@ import {
 import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { isForAll } from "./send_batch.ts";
+import { findTerminalProgram } from "./terminal_programs.ts";
 
 /** What may precede the program of a shell command without reading its input. */
 const WRAPPERS = String.raw`^\s*(?:(?:sudo|exec|(?:\S*/)?(?:ba|da|z)?sh\s+-c)\s+['"]?)*(?:\S*/)?`;
@@ -47,7 +48,17 @@ export async function reviewRun(context: ContextOf<"run">): Promise<void> {
     }
   }
   for (const guess of [shutdown, selfMatchWarning(line)]) if (guess) warn(context, guess);
-  if (misplaced) await askOrWarn(context, [misplaced.message]);
+  await askOrWarn(context, [misplaced?.message ?? [], terminalWarning(context) ?? []].flat());
+}
+
+/** The warning about a console or an editor; undefined for any other command, and for one that gets an input. */
+function terminalWarning({ settings }: ContextOf<"run">): string | undefined {
+  const { words = [], scriptFile, sendsStdin } = settings;
+  if (scriptFile !== undefined || sendsStdin) return undefined;
+  const program = findTerminalProgram(words);
+  return program &&
+    `"${program}" seems to need a terminal, but run has none and sends it no input: ` +
+      'for a console, use "ssh -t HOST COMMAND"';
 }
 
 /**

@@ -6,7 +6,8 @@
  * - The body is encoded once, here, and exactly those bytes are signed and sent.
  * - A target that excludes members is checked for typos before anything is sent or signed.
  * - A batch is sent at most once. After a lost connection, `gcheck` only asks for its results again.
- * - A timeout or Control-C never cancels a batch. At most, it pauses a roll-out (`pause.ts`).
+ * - A timeout or Control-C never cancels a batch. At most, it pauses a roll-out (`pause.ts`), or asks
+ *   whether to cancel a followed command (`following.ts`).
  * @module
  */
 import { basename } from "@std/path";

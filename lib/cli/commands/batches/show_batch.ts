@@ -25,9 +25,7 @@ import { warnOfSkippedChecks } from "./skipped_checks.ts";
 import { skipsValidate } from "./unvalidated.ts";
 import { WaitNotices } from "./wait_notices.ts";
 import { Interrupted } from "../interrupted.ts";
-import type { LinesReply } from "../../../daemon/api/followed_lines.ts";
-import { linesOf } from "../../../model/views/text/action_output.ts";
-import { plural } from "../../../model/views/text/counts.ts";
+import { followedText, offerToCancel } from "./following.ts";
 import { listArtifacts } from "../../../model/artifact.ts";
 
 /**
@@ -35,7 +33,7 @@ import { listArtifacts } from "../../../model/artifact.ts";
  * the request sends the batch. Returns the exit code.
  */
 export async function showBatch(
-  context: ContextWith<"dryRun" | "strict" | "validateCommand">,
+  context: ContextWith<"dryRun" | "follows" | "strict" | "validateCommand">,
   request: RequestSource,
   sentChecks?: readonly Check[],
   onReport?: (report: BatchReport) => void,
@@ -139,9 +137,7 @@ async function streamResults(
         waits.add(reply.members);
       }
       if (reply.type !== "lines") return;
-      line.above(() =>
-        (isText ? context.print : printError)(followedText(reply, isText && context.terminal))
-      );
+      line.above(() => (isText ? context.print : printError)(followedText(reply)));
       if (reply.complete && isText) followed.add(reply.node);
     }, sends && !hasTimeout ? patienceMs : undefined);
     return { batchShown, followed };
@@ -168,31 +164,27 @@ function findPhase(progress: NodeProgress, command: string): [phase?: string, ag
   return [progress.awayMs && command === "reboot" ? "rebooting" : "running"];
 }
 
-/** Says what becomes of the batch after Control-C. A roll-out may be paused first. */
+/** Says what becomes of the batch after Control-C. A roll-out may be paused first, and a followed command cancelled. */
 async function interruptionOf(
-  context: CommandContext,
+  context: ContextWith<"follows">,
   { batchId, state }: ReportBuilder,
 ): Promise<Interrupted> {
   if (batchId === undefined) return new Interrupted(interruptedEarly(context));
   const paused = await pauseAfterInterrupt(context, batchId, state);
   const continues = `batch ${printable(batchId)} continues: show it with ` +
     `"${seeLater(context, batchId)}", cancel it with "${cancelCommand(context, batchId)}"`;
-  return new Interrupted(`interrupted; ${paused ?? continues}`);
+  const message = `interrupted; ${paused ?? continues}`;
+  const { interactive, collector, settings: { follows } } = context;
+  if (!follows || !interactive || collector) return new Interrupted(message);
+  // A second Control-C exits at once, so the message precedes the question.
+  context.printError(`gcheck: ${message}\n`);
+  return new Interrupted(await offerToCancel(context, batchId));
 }
 
 /** The message of a Control-C before the daemon's first reply, when the batch may or may not run. */
 export function interruptedEarly(context: CommandContext): string {
   const see = seeLater(context, undefined);
   return `interrupted before the daemon accepted the batch: to see whether it was sent, run "${see}"`;
-}
-
-/** The lines of a reply, each after the name of its node. */
-function followedText({ node, skipped, lines }: LinesReply, terminal: boolean): string {
-  const name = printable(node);
-  const gap = skipped === 0 ? "" : `${name} (${plural(skipped, "line")} not shown)\n`;
-  return gap +
-    lines.flatMap((line) => linesOf(`${line}\n`, terminal)).map((line) => `${name}: ${line}\n`)
-      .join("");
 }
 
 /** The report without the outputs of the nodes whose lines were all shown. */
