@@ -10,6 +10,21 @@ const KEPT_LINES = 3;
 /** A diff with more changed lines is slow to compute. */
 const CHANGED_LINES_MAX = 1_000;
 
+/** In the description of a step: an action of several lines, with its user. */
+const SCRIPT = /(?<=^|^[^\n]* )(?:run: |(secret: ))(?:as (\S+): )?[^\n]*\n.*/s;
+/** What a step adds after its action. */
+const AFTER_SCRIPT = /(?:, then | \((?:if the action|unless the file|an existing file))[^\n]*$/;
+
+/** The description of a step without the lines of its script, which only `-v` shows. */
+export function hideScript(description: string): string {
+  const end = AFTER_SCRIPT.exec(description)?.index ?? description.length;
+  const head = description.slice(0, end).trimEnd().replace(
+    SCRIPT,
+    (_, secret = "", user) => `${secret}run its script${user ? ` as ${user}` : ""} (-v shows it)`,
+  );
+  return head + description.slice(end);
+}
+
 /** The lines of a text. Without `verbose`, the middle of a long one is replaced by a count. */
 export function foldLines(
   text: string,

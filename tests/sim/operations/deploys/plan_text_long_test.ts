@@ -55,7 +55,7 @@ Deno.test("a plan promises a restart only for a secret that differs, and names w
   );
 });
 
-Deno.test("a plan shows the ends of a long script, and the lines that change", async () => {
+Deno.test("a plan shows only the changed lines of a script, and all with -v", async () => {
   using lab = await startLab(1);
   const { files, run } = lab;
   const action = Array.from({ length: 12 }, (_, at) => `step ${at + 1}\n`).join("");
@@ -66,7 +66,7 @@ Deno.test("a plan shows the ends of a long script, and the lines that change", a
   files["app.json"] = check("late", { action: action.replace("step 5", "other \x1b") });
   const text = await run("plan fleet.json");
   assertMatch(text, /- action, line 5: step 5\n +\+ action, line 5: other \\x1b\n/);
-  assertMatch(text, /run: step 1\n +\| step 2\n +\| step 3\n +\| \(6 more lines.*\n +\| step 10\n/);
-  assertNotMatch(text, /\\n|step 7/);
+  assertMatch(text, /~ late: run its script \(-v shows it\)\n/);
+  assertNotMatch(text, /\\n|step [17]/);
   assertStringIncludes(await run("plan fleet.json -v"), "| step 7\n");
 });
