@@ -4,6 +4,8 @@
  * @module
  */
 import { Tokens } from "../operations/security/tokens/tokens.ts";
+import { fingerprint } from "../operations/security/allowed_signers.ts";
+import { readBatchSignature } from "../operations/security/batch_signature.ts";
 import { KeyListFollower } from "../operations/security/key_list_follower.ts";
 import { matchesTarget } from "../model/target.ts";
 import { TimerSet } from "../base/platform/timer_set.ts";
@@ -57,7 +59,17 @@ export class Stores {
     this.tokens = openTokens(core);
     this.keyLists = followKeyLists(core);
     this.secrets = openSecrets(core);
-    this.deployments = new DeploymentStore({ ...common, self: name, mayDecide });
+    this.deployments = new DeploymentStore({
+      ...common,
+      self: name,
+      mayDecide,
+      nameSigner(record, key) {
+        const { publicKey } = readBatchSignature(record.signature) ?? {};
+        return publicKey && fingerprint(publicKey) === key
+          ? core.resources.trust.signerOf(record)
+          : undefined;
+      },
+    });
     this.originals = new Originals(common.records("run.originals"), common.clock);
     const restorations = new Restorations(common.records("schedules.restored"), this.originals);
     this.catalog = new Catalog({ ...common, self: name, verdicts: this.deployments, restorations });

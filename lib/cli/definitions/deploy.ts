@@ -231,8 +231,8 @@ export const DEPLOY_COMMANDS = {
   deployments: defineCommand({
     brief: "list past deploys",
     summary: "list the last 100 deployments, or show the stages and changes of one",
-    details:
-      "Every member has the list. With an ID, the command shows the stages of each schedule, " +
+    details: "Every member has the list, which names the user and the key that has signed. " +
+      "With an ID, the command shows the stages of each schedule, " +
       "and to an admin token also a diff. It never shows the lines of a confidential file.",
     exitCodes: {
       0: "The deployments were shown.",

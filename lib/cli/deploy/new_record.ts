@@ -23,6 +23,7 @@ import { findingsOf } from "../../model/views/outcomes.ts";
 import { isStagedVersion } from "../../model/views/schedule_model.ts";
 import type { CommandContext, ContextWith } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
+import { fingerprint } from "../../operations/security/allowed_signers.ts";
 import { authorOf } from "../commands/entries.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { selectMembers } from "../commands/secrets/secret_plan.ts";
@@ -111,6 +112,7 @@ export function makeDeployment(
     id: newBatchId({ wallMs: author.atMs, random }),
     number: (all[0]?.number ?? 0) + 1,
     author: { ...author, token: compared.caller.token },
+    key: compared.signer && fingerprint(compared.signer.key.publicKey),
     source: compared.file.rollback ?? argument,
     commit: compared.file.origin?.commit,
     isRollback: compared.file.rollback !== undefined,

@@ -187,10 +187,17 @@ export function listAftermath(record: DeploymentRecord): string[] {
   ];
 }
 
+/** The local user and the key that has signed: `deploy (key ci)`. Several people may share that user. */
+export function nameDeployer({ user, signer }: Pick<DeploymentRecord, "user" | "signer">): string {
+  if (signer === undefined) return user ?? "";
+  return user === undefined ? `key ${signer}` : `${user} (key ${signer})`;
+}
+
 /** An ended deployment in one line. Its state comes first, since a receiver may cut the line. */
 export function summarizeDeployment(record: DeploymentRecord): string {
-  const { id, source, user, comment, cause, outcome, shortfall } = record;
-  const subject = user ? `${source} by ${user}` : source;
+  const { id, source, comment, cause, outcome, shortfall } = record;
+  const deployer = nameDeployer(record);
+  const subject = deployer ? `${source} by ${deployer}` : source;
   const names = comment ? `${id}, ${comment}` : id;
   const { label } = labelDeployment(record);
   const head = outcome === "deployed"

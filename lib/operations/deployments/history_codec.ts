@@ -23,6 +23,7 @@ export const DEPLOYMENT_RECORD = record<DeploymentRecord, Visibility>({
   ended_at: open(optional(TEXT)),
   user: open(optional(TEXT)),
   token: open(optional(TEXT)),
+  signer: open(optional(TEXT)),
   source: open(TEXT),
   commit: open(optional(TEXT)),
   comment: open(optional(TEXT)),

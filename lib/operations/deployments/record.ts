@@ -100,6 +100,8 @@ export const DEPLOYMENT = record({
   /** Orders deployments without a clock: one more than the highest number that its client has seen. */
   number: count(),
   author: AUTHOR,
+  /** The fingerprint of the key with which its author has signed. Absent up to 0.14.0. */
+  key: optional(TOKEN),
   /** The git commit of `source`. */
   commit: optional(TOKEN),
   /** Whether it restores stored versions. */

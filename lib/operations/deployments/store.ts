@@ -79,11 +79,15 @@ interface Lease {
 /** Whether the signer of a record may commit or remove a schedule. */
 export type MayDecide = (record: Entry, schedule: string, effect: "commit" | "removal") => boolean;
 
+/** The name of the trusted key that has signed an entry, if that key has this fingerprint. */
+export type NameSigner = (record: Entry, key: string) => string | undefined;
+
 /** The deployments of one node. */
 export class DeploymentStore {
   readonly #clock: Clock;
   readonly #self: string;
   readonly #mayDecide: MayDecide;
+  readonly #nameSigner: NameSigner;
   readonly #records: ReplicatedMap;
   readonly #notes: ReplicatedMap;
   /** By id: the record, with the aborts of members applied. */
@@ -96,8 +100,9 @@ export class DeploymentStore {
 
   /** Opens the maps. Raises `StoreError` and `WireError`. */
   constructor(
-    { replication, clock, self, mayDecide }: {
+    { replication, clock, self, mayDecide, nameSigner }: {
       mayDecide: MayDecide;
+      nameSigner: NameSigner;
       replication: Pick<Replication, "map">;
       clock: Clock;
       self: string;
@@ -105,6 +110,7 @@ export class DeploymentStore {
   ) {
     this.#self = self;
     this.#mayDecide = mayDecide;
+    this.#nameSigner = nameSigner;
     this.#clock = clock;
     this.#notes = replication.map({
       name: DEPLOYMENT_NOTES,
@@ -140,6 +146,12 @@ export class DeploymentStore {
   all(): Deployment[] {
     return [...this.#deployments.keys()].flatMap((id) => this.get(id) ?? [])
       .sort((a, b) => b.number - a.number || (a.id < b.id ? 1 : -1));
+  }
+
+  /** The name of the key that has signed a deployment. Unknown once another key has ended it, and so signed its record. */
+  findSigner({ id, key }: Deployment): string | undefined {
+    const record = this.#records.get(id);
+    return record && key && this.#nameSigner(record, key);
   }
 
   /** Whether an abort has withdrawn a deployment's version of a schedule from this member. */

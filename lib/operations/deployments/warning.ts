@@ -3,6 +3,7 @@
  * @module
  */
 import { toPublicCause } from "./cause.ts";
+import { nameDeployer } from "../../model/views/deployment_story.ts";
 import type { DeploymentWarning } from "../../model/views/schedule_model.ts";
 import type { DeploymentHost } from "./member/host.ts";
 import { type Deployment, DEPLOYMENT_LEASE_MS, isStopped } from "./record.ts";
@@ -32,9 +33,11 @@ export function findWarnings(
       : store.abandonedForMs(id) > GRACE_MS;
     if (staged !== undefined && isDue) {
       const nodes = catalog.findStage(staged)!.nodes.slice(0, WARNED_MEMBERS_MAX);
-      warnings.set(staged, { nodes, reason: describeAbandoned(deployment, staged) });
+      const reason = describeAbandoned(deployment, staged, nameDeployment(deployment, store));
+      warnings.set(staged, { nodes, reason });
     } else if (overruled && names.length > 0) {
-      const reason = `${nameDeployment(deployment)} was completed while a member was rolling it ` +
+      const reason =
+        `${nameDeployment(deployment, store)} was completed while a member was rolling it ` +
         `back, because ${
           toPublicCause(deployment, overruled.cause)
         }; all members have the new version`;
@@ -44,30 +47,29 @@ export function findWarnings(
   return warnings;
 }
 
-function describeAbandoned(deployment: Deployment, schedule: string): string {
+function describeAbandoned(deployment: Deployment, schedule: string, name: string): string {
   const { state } = deployment;
   const cause = toPublicCause(deployment, deployment.cause);
   if (isStopped(deployment) && deployment.hasReturned) {
-    return `${nameDeployment(deployment)} has failed because ${cause}; the members have the ` +
+    return `${name} has failed because ${cause}; the members have the ` +
       "versions of the unfinished deploy before it: deploy a corrected version, or run " +
       `"gcheck schedule rollback ${schedule}"`;
   }
   if (isStopped(deployment)) {
-    return `${nameDeployment(deployment)} has stopped because ${cause}; the members that it has ` +
+    return `${name} has stopped because ${cause}; the members that it has ` +
       "fixed keep the new version: remove the cause, and repeat the command";
   }
   if (state === "committed") {
-    return `${
-      nameDeployment(deployment)
-    } has lost its client after its commit: repeat the command to close it`;
+    return `${name} has lost its client after its commit: repeat the command to close it`;
   }
   const end = `run "gcheck schedule rollback ${schedule}"`;
-  return `${nameDeployment(deployment)} has lost its client` +
+  return `${name} has lost its client` +
     (state === "aborted"
       ? `, and was rolled back because ${cause}: deploy a corrected version, or ${end} to close it`
       : `: repeat the command, or ${end}`);
 }
 
-function nameDeployment({ source, author: { user } }: Deployment): string {
-  return `the deploy of ${source}${user === undefined ? "" : ` by ${user}`}`;
+function nameDeployment(deployment: Deployment, store: DeploymentHost["store"]): string {
+  const deployer = nameDeployer({ ...deployment.author, signer: store.findSigner(deployment) });
+  return `the deploy of ${deployment.source}${deployer && ` by ${deployer}`}`;
 }

@@ -20,6 +20,7 @@ import {
   labelDeployedSchedule,
   labelDeployment,
   listAftermath,
+  nameDeployer,
   nameNotedMembers,
 } from "../../../model/views/deployment_story.ts";
 
@@ -139,8 +140,9 @@ function describeState(
   return { text, style: STYLES[tone] ?? "plain", ...text !== label && { ending: label } };
 }
 
-function nameAuthor({ user = "", token }: DeploymentRecord): string {
-  return token ? `${user} (token ${token})` : user;
+function nameAuthor(record: DeploymentRecord): string {
+  const deployer = nameDeployer(record);
+  return record.token ? `${deployer} (token ${record.token})` : deployer;
 }
 
 function nameSource({ source, commit }: DeploymentRecord): string {

@@ -28,6 +28,8 @@ export interface DeploymentRecord {
   readonly user?: string;
   /** The name of the token. Absent if the daemon's own token was used. */
   readonly token?: string;
+  /** The name of the trusted key that has signed it. Absent if that key was removed, or another key has ended it. */
+  readonly signer?: string;
   /** The deployed file, or the command of a rollback. */
   readonly source: string;
   /** The git commit of that file, with `-dirty` if its checkout had uncommitted changes, or the checks used an untracked file of it. */

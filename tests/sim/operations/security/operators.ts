@@ -56,12 +56,15 @@ export function listTrusted(daemons) {
 }
 
 /** A cluster with one member for each set of keys. `roles` are their tags `role`. */
-export async function startCluster(keys, { seed = 1, roles = [] } = {}) {
+export async function startCluster(keys, { seed = 1, roles = [], receiver = {} } = {}) {
   const encryptionKey = new Uint8Array(32).fill(1).toBase64();
   const settings = { encryptionKey, clusterId: CLUSTER };
   const world = new DaemonWorld({ seed, settings });
   for (const [index, names] of keys.entries()) {
-    await addMember(world, names, { ...index === 0 && notifying(), ...withRole(roles[index]) });
+    await addMember(world, names, {
+      ...index === 0 && notifying(receiver),
+      ...withRole(roles[index]),
+    });
   }
   await world.pass(5_000);
   return world;

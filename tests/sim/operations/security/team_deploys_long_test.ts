@@ -1,5 +1,5 @@
 /** Deploys and secrets of a team whose keys change, or whose members trust different keys. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { parseNamedToken } from "../../../../lib/operations/security/tokens/named_token.ts";
 import { repaired } from "../../simulator/daemons.ts";
 import {
@@ -29,6 +29,24 @@ Deno.test("after a theft, a deploy of the unchanged role restarts it and repairs
   await world.pass(15_000);
   await must(n0, "status");
   assertEquals(await listNotices(n0), []);
+});
+
+Deno.test("the list of deployments and their messages name the key, also with a shared login", async () => {
+  using world = await startCluster(["ada+ci", "ada+ci"], { receiver: { deploys: "summary" } });
+  const [n0, n1] = world.daemons;
+  await must(n0, "deploy app.json -nodes * -every 10s -yes -sign ada", { file });
+  for (const daemon of world.daemons) {
+    daemon.break("issue");
+    daemon.machine.repairHelps = false;
+  }
+  await must(n0, "deploy app.json -yes -sign ci", { file: repaired("issue"), status: 1 });
+  const { stdout } = await must(n1, "deployments -output json");
+  const { deployments } = JSON.parse(stdout);
+  assertEquals(deployments.map(({ signer }) => signer), ["ci", "ada"]);
+  assertMatch((await must(n1, "deployments")).text, /\(key ci\).*\n.*\(key ada\)/);
+  assertMatch((await must(n1, `deployments ${deployments[0].id}`)).text, /by: \S+ \(key ci\)/);
+  await world.pass(60_000);
+  assertMatch(world.web.take().join(), /app.json by \S+ \(key ci\) failed/);
 });
 
 Deno.test("an operator takes over a role of CI that the database refuses, and replaces CI's key", async () => {

@@ -2,7 +2,11 @@
  * A deployment in a few lines, for the overview and for the list of deployments.
  * @module
  */
-import { labelDeployment, listAftermath } from "../../../../model/views/deployment_story.ts";
+import {
+  labelDeployment,
+  listAftermath,
+  nameDeployer,
+} from "../../../../model/views/deployment_story.ts";
 import type { DeploymentRecord } from "../../../../model/views/records/deployment_records.ts";
 import { lengthText } from "../../../../model/views/text/times.ts";
 import { type ComponentChildren, Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
@@ -18,11 +22,11 @@ export function describeDuration({ started_at, ended_at }: DeploymentRecord): st
 
 /** Who has deployed what, why it has failed, and what it has left. */
 export function DeploymentSummary({ record }: { record: DeploymentRecord }): VNode {
-  const { id, comment, source, user, commit, cause, schedules } = record;
+  const { id, comment, source, commit, cause, schedules } = record;
   const duration = describeDuration(record);
   const facts = [
     duration && `took ${duration}`,
-    user,
+    nameDeployer(record),
     comment && source,
     commit,
     schedules.map((it) => it.schedule).join(", "),

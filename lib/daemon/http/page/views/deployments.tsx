@@ -82,6 +82,7 @@ export function DeploymentView({ id }: { id: string }): VNode {
                 Commit: record.commit,
                 By: record.user,
                 Token: record.token,
+                "Signed by": record.signer,
                 Started: (
                   <>
                     <Elapsed at={record.started_at} /> ago
