@@ -111,7 +111,12 @@ export function openClusterFile(node: { root: string; name: string }): ClusterFi
         return undefined;
       }
     },
-    write: (text) => attempt(`${path} cannot be written`, () => writeWholeFile(path, text)),
+    // A flush would block the event loop, and the next start replaces a copy that a crash has damaged.
+    write: (text) =>
+      attempt(
+        `${path} cannot be written`,
+        () => Deno.writeTextFileSync(path, text, { mode: 0o600 }),
+      ),
   };
 }
 
