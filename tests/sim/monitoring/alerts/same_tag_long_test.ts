@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { DaemonWorld } from "../../simulator/daemons.ts";
 
-Deno.test("schedule add warns if no member has the tag of same", async () => {
+Deno.test("schedule add warns if no member has the tag of same, and refuses a near miss", async () => {
   using world = await DaemonWorld.of(2);
   const [origin] = world.daemons;
   await origin.gcheck("tags set role=db -nodes n1");
@@ -11,6 +11,7 @@ Deno.test("schedule add warns if no member has the tag of same", async () => {
     const line = "schedule add drift -every 1m -file checks.json";
     return (await origin.gcheck(line, { file: { conf } })).stderr;
   };
-  assertMatch(await add("rol"), /^gcheck: warning: check "conf" has same: rol, but no .* tag/);
+  assertMatch(await add("rol"), /has same: rol, but no .* tag.* "role".*nothing was sent/);
+  assertMatch(await add("zone"), /^gcheck: warning: .*check "conf" has same: zone, but no .* tag/);
   assertEquals([await add("role"), await add(true)], ["", ""]);
 });

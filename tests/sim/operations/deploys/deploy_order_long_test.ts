@@ -70,7 +70,7 @@ Deno.test("a variable of a shared file is unused only if no schedule uses it", a
     conf: managed("/srv/app", "{{vars.ports}} {{vars.workers}}"),
   };
   for (const command of ["validate", "plan"]) {
-    const text = await run(`${command} fleet.json`);
+    const text = await run(`${command} fleet.json`, 2);
     assertEquals(text.match(/sets "\w+", which no check uses/g), [
       'sets "wokers", which no check uses',
     ], text);

@@ -98,7 +98,7 @@ Deno.test("a terminal names a member that is down once, and no unchanged secret"
   lab.world.daemons[1].kill();
   await lab.world.pass(30_000);
   const { screen } = await type(lab, "plan fleet.json", 3);
-  assertStringIncludes(screen, "schedules db, other, app are unchanged\n  down: n1\nnot in");
+  assertStringIncludes(screen, "schedules db, other, app are unchanged\n  down: n1\nPlan: ");
 });
 
 Deno.test("a plan names the daemon's user if a directory is not writable", async () => {

@@ -28,7 +28,7 @@ Deno.test("a plan purges a dropped file, and none that moves to an earlier sched
   // The same role for other members keeps no file here.
   files["fleet.json"] = fleetOf({ base: { target: "role=new" }, web: {} });
   files["base.json"].purge = purge;
-  assertMatch(await run("plan fleet.json"), /~ purge.*moved/);
+  assertMatch(await run("plan fleet.json -force"), /~ purge.*moved/);
 });
 
 Deno.test("a plan promises a restart only for a secret that differs, and names who keeps the old one", async () => {
