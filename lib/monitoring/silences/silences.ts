@@ -258,7 +258,9 @@ export class Silences {
       ? listEnded(id, silence, this.#ends())
       : [];
     const staying = ended.length > 0 && findMembers(held, ended, () => this.#members());
-    onEdit(entry, { id: name, ...silence, ...periodAt(silence, silence.createdAtMs), ...staying });
+    // The target of an end only proves that a limited key may sign it.
+    const scope = silence.ends ? { target: undefined } : staying;
+    onEdit(entry, { id: name, ...silence, ...periodAt(silence, silence.createdAtMs), ...scope });
     onChange();
   }
 
