@@ -40,6 +40,8 @@ Deno.test("no request or route gives another role the output of a command or an 
   const batches = [
     await send("run print"),
     await send("run fail"),
+    await send("run -plugin print"),
+    await send("run -plugin fail"),
     await send("check c.json", { file: CHECKS }),
   ];
   assertNowhere(await readPublicText(world), /Zq7/);
