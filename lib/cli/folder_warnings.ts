@@ -1,10 +1,13 @@
 /**
- * Warns of what a folder picks up on a laptop: permissions that let the group write, and the files of macOS's Finder.
+ * Warns of what a folder picks up on a laptop: permissions that let the group write, the files of macOS's Finder,
+ * and scripts with the line ends of Windows.
  * @module
  */
 import { basename, join } from "@std/path";
 import type { Warning } from "../base/errors.ts";
 import { listSome } from "../base/lists.ts";
+import { decodeLatin1 } from "../base/latin1.ts";
+import { judgeScriptHeader } from "../checks/language/files/script_header.ts";
 import type { SourceListing } from "../operations/artifacts/source_listing.ts";
 
 /** The files that cron, logrotate and sshd ignore if their group may write to them. */
@@ -25,10 +28,11 @@ const REMEDIES = {
 
 /** The warnings about a folder that is sent to `destination`. */
 export function listFolderWarnings(
-  { writable, paths, tree: { top } }: Pick<SourceListing, "writable" | "paths" | "tree">,
+  listing: Pick<SourceListing, "writable" | "paths" | "tree" | "readHeaders">,
   destination: string,
   syntax: keyof typeof REMEDIES,
 ): Warning[] {
+  const { writable, paths, tree: { top } } = listing;
   const { modes, exclude } = REMEDIES[syntax];
   const name = (found: readonly string[]) => listSome(found.map((path) => join(top, path)), 1);
   const ignored = writable.filter(({ path }) => STRICT_PATH.test(join(destination, path)))
@@ -46,6 +50,12 @@ export function listFolderWarnings(
   }
   if (litter.length > 0) {
     warnings.push({ message: `${name(litter)} from macOS would be sent too: ${exclude}` });
+  }
+  // Only a guess, since a folder may bring along scripts that nothing runs.
+  const scripts = listing.readHeaders()
+    .map(({ path, bytes }) => ({ path, fault: judgeScriptHeader(decodeLatin1(bytes)) }));
+  for (const [fault, same] of Map.groupBy(scripts, ({ fault }) => fault)) {
+    if (fault) warnings.push({ message: `${name(same.map(({ path }) => path))} ${fault}` });
   }
   return warnings;
 }

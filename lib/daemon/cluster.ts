@@ -163,6 +163,12 @@ function raiseRefusal(
         "if it is mistyped, set cluster-id to the id of that cluster",
     );
   }
+  if (verdict.refused !== "label" && wanted.keys.join() === "") {
+    throw new UsageError(
+      "the state was written with encryption, but no keyring is set: give -keyring-file; to run " +
+        `without encryption, add 'cluster-id: "${stored.id}"' to the configuration and restart`,
+    );
+  }
   const change = verdict.refused === "label"
     ? `the label has changed from ${JSON.stringify(stored.label)} to ${
       JSON.stringify(wanted.label)

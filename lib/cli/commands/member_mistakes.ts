@@ -18,6 +18,7 @@ import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
   findKnownNearMiss,
   findMeantWord,
+  findMistypedName,
   findNearMiss,
   findRefusal,
 } from "../../model/views/target_review.ts";
@@ -89,7 +90,7 @@ function reviewConditions(checks: readonly Check[], all: readonly MemberInfo[]):
   };
   for (const where of new Set(checks.flatMap((check) => readCondition(check) ?? []))) {
     const why = findRefusal(where, all) ?? findKnownNearMiss(where, all)?.message;
-    add(`only_if ${quote(where)}`, why);
+    add(`only_if ${quote(where)}`, why ?? findNearMiss(where, all), why !== undefined);
   }
   // A word is no typo of one that has a section of its own, as `us-west` beside `eu-west`.
   const sections = checks.flatMap(listSectionTargets);
@@ -104,8 +105,9 @@ function reviewConditions(checks: readonly Check[], all: readonly MemberInfo[]):
   }
   for (const name of names) {
     const meant = findMeantMember(name, all);
-    const why = meant && `no member has that name: the nearest one is ${quote(meant)}`;
-    add(describe(`member ${name}`), why, !names.has(meant ?? ""));
+    const nearest = meant ?? findMistypedName([name], all, all.map((it) => it.name))?.nearest;
+    const why = nearest && `no member has that name: the nearest one is ${quote(nearest)}`;
+    add(describe(`member ${name}`), why, meant !== undefined && !names.has(meant));
   }
   return found;
 }

@@ -30,6 +30,28 @@ Deno.test("a mistake is known only if the tags or facts of a member that runs th
   }
 });
 
+Deno.test("a typo that is only a guess gets a warning", async () => {
+  const members = ["staging", "production"].map((env, at) => (
+    { name: `web-${at + 1}`, tags: { env } }
+  ));
+  const onlyIf = (where) => file("/a", "", { onlyIf: { type: "target", target: { where } } });
+  const section = (name) => {
+    const variables = [{ target: { nodes: [name] }, values: { a: 1 } }];
+    return file("/a", packTemplate({ file: "t", text: "", variables }));
+  };
+  for (
+    const [check, expected] of [
+      [onlyIf("env=staging or env=prodution"), [false]],
+      [onlyIf("env=staging or env=test"), []],
+      [section("web-02"), [false]],
+      [section("web-3"), []],
+    ]
+  ) {
+    const found = await reviewOnMembers([check], members);
+    assertEquals(found.map(({ isCertain }) => isCertain), expected);
+  }
+});
+
 Deno.test("mistakes: a pull_policy that no repair follows is a known mistake", async () => {
   const review = async (web) => {
     const fields = { path: "/srv/compose.yaml", repair: true };

@@ -62,10 +62,10 @@ Deno.test("a section is refused if its tag or value is near one that members hav
     return inField;
   };
   assertEquals(await review("rol=web"), [
-    'the section "target rol=web" of the variables: no member has a tag or fact "rol": the nearest known one is "role"; if you mean it, write rol~^web$',
+    'the section "target rol=web" of the variables: no member has a tag or fact "rol": the nearest known one is "role"; if your condition is right, write rol~^web$',
   ]);
   assertEquals(await review("role=wbe"), [
-    'the section "target role=wbe" of the variables: no member has the value "wbe" of "role": the nearest known one is "web"; if you mean it, write role~^wbe$',
+    'the section "target role=wbe" of the variables: no member has the value "wbe" of "role": the nearest known one is "web"; if your condition is right, write role~^wbe$',
   ]);
   for (const where of ["role=web", "role=db", "zone=eu-2", "gpu=yes"]) {
     assertEquals(await review(where), []);

@@ -160,7 +160,11 @@ export const SILENCE_COMMANDS = {
       "If you give neither -nodes nor -target, the command applies to the member that gcheck is " +
       "connected to, which is usually this host.\n\n" +
       `${COMPARISON}`,
-    exitCodes: CHANGE_EXIT_CODES,
+    exitCodes: {
+      ...CHANGE_EXIT_CODES,
+      0: `${CHANGE_EXIT_CODES[0]} If \`end\` finds nothing to end, even for an unknown name, it ` +
+        "only warns.",
+    },
     examples: ["maintenance start -nodes web-2 -for 30m -comment deploy", "maintenance end"],
     steps: {
       start: {

@@ -203,7 +203,9 @@ function describeInsisting(condition: TargetCondition): string {
     return `to select the members that have a value, write ${name}${isSet}.+`;
   }
   const pattern = /^[\w-]*$/.test(value) ? value : "VALUE";
-  return `if you mean it, write ${name}${operator.startsWith("!") ? "!~" : "~"}^${pattern}$`;
+  return `if your condition is right, write ${name}${
+    operator.startsWith("!") ? "!~" : "~"
+  }^${pattern}$`;
 }
 
 /** Says that no member has a name, with the nearest known name if there is one. */

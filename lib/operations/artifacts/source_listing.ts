@@ -48,6 +48,10 @@ const KEPT_PACKS_BYTES = 32 * 2 ** 20;
  */
 const KEY_NAME = /(?:\.(?:key|pem|ppk|asc)|[_.-]key|(?:^|\/)id_\w+)$/i;
 const KEY_MAX_BYTES = 64 * 1024;
+/** Linux reads this much of a `#!` line. */
+const HEADER_BYTES = 256;
+/** At most this many files are opened for their headers, since a folder from Windows has only executable ones. */
+const HEADERS_MAX = 1_000;
 
 /** What to read. */
 export interface SourceOptions {
@@ -95,6 +99,8 @@ export class SourceListing {
   /** The chunks of the segment that is being read. */
   #noted: ChunkRecord[] = [];
   #keptBytes = 0;
+  /** The start of each file of a folder that arrives as an executable. */
+  readonly #headers: readonly FileRange[];
 
   readonly name: ArtifactName;
   readonly type: "file" | "folder";
@@ -136,6 +142,12 @@ export class SourceListing {
       this.files = this.paths.length;
       this.writable = found.filter((each) => keepsWritableMode(each, options))
         .map(({ path, status: { mode } }) => ({ path, mode }));
+      this.#headers = found.values().filter((each) =>
+        each.status.type === "file" && each.path !== "" &&
+        (chooseMode(each, options.fileMode) & 0o111) !== 0
+      ).take(HEADERS_MAX).map(({ path, status }) => (
+        { path, offset: 0, length: Math.min(status.sizeBytes, HEADER_BYTES) }
+      )).toArray();
       const known = new Fingerprints(this.#top, options);
       const segments = splitAfter(found, endsPack).map((each) =>
         this.#findSegment(each, options, known)
@@ -169,6 +181,18 @@ export class SourceListing {
       const label = options.label ?? JSON.stringify(path);
       throw new UsageError(`cannot send ${label}: ${cause.message}`, { cause });
     }
+  }
+
+  /** Reads the first bytes of the executable files of a folder. One that cannot be read is left out. */
+  readHeaders(): { readonly path: string; readonly bytes: Uint8Array }[] {
+    return this.#headers.flatMap((range) => {
+      try {
+        return { path: range.path, bytes: this.#readRange(range, new Uint8Array(range.length)) };
+      } catch (error) {
+        if (error instanceof HostError) return [];
+        throw error;
+      }
+    });
   }
 
   /** All chunks, each once; the root is the last. */

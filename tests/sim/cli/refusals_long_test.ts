@@ -131,10 +131,13 @@ Deno.test("run refuses an unsent pipe only if its first command would write it t
   using world = await startCluster();
   const context = { unreadInput: "pipe" };
   const writers = ["cat >/a", "cat>>/a", "cat - > '/a b' && true", "sudo tee -a /a >/dev/null"];
+  writers.push("mkdir -p /d && cat >/d/a", "set -e\numask 077; cd /;sudo mkdir d && sudo tee d/a");
+  const fromFile = await world.send(["run", "cat >/a"], { unreadInput: "file" });
+  assertMatch(fromFile, /^2 .*-stdin(?!.*dev.null)/);
   for (const words of [...writers.map((it) => [it]), ["tee", "/a"], ["sh", "-c", "cat >/a"]]) {
     assertMatch(
       await world.send(["run", ...words], context),
-      /^2 .*-stdin.*<\/dev\/null/,
+      /^2 .*-stdin(?!.*dev.null)/,
       words[0],
     );
     const advised = await world.send(["-stdin", "run", ...words], context);
@@ -147,6 +150,10 @@ Deno.test("run refuses an unsent pipe only if its first command would write it t
     "tee /a </b",
     "echo 1 | tee /a",
     "catman >/a",
+    "cd / && echo 1 | tee /a",
+    "exec </b; cat >/a",
+    "mkdir /d | cat >/a",
+    "cd /; cat >/a <<END",
   ];
   for (const command of [...others, "cat >/dev/null", "tee --version"]) {
     assertEquals(await world.send(["run", command], context), "sent", command);

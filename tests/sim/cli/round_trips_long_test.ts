@@ -276,7 +276,7 @@ Deno.test("an exclusion is compared with the members first, and a mistyped one i
   const problem = 'no member has the value "wbe" of "role", so none is excluded: the nearest ' +
     'known one is "web"';
   const typed = await far([line, QUESTION, 2]);
-  const remedy = "if you mean it, write role!~^wbe$";
+  const remedy = "if your condition is right, write role!~^wbe$";
   assertEquals(typed.stderr, `gcheck: flag -target: ${problem}; ${remedy}; nothing was sent\n`);
   assertEquals(
     (await world.daemons[0].gcheck("results -output jsonl")).stdout.split("\n").length,

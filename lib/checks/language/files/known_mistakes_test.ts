@@ -176,6 +176,16 @@ Deno.test("a known mistake is refused, unless it is forced", async () => {
   }
 });
 
+Deno.test("a mistake in a file names the field that the role has", async () => {
+  const script = "#!/bin/sh\r\n";
+  const roles = [source(script, { mode: "0755" }), source(KEY), content(script, { mode: "0755" })];
+  const fields = [];
+  for (const role of roles) {
+    await judge(role, { refusesMistakes: false, warn: ({ field }) => fields.push(field) });
+  }
+  assertEquals(fields, ["source", "source", "content"]);
+});
+
 Deno.test("an empty value may be a prefix, a part of a name, or optional", async () => {
   const paths = ["{{vars.d}}/srv/a", "/srv/a{{vars.d}}", "/srv/{{vars.d}}{{tags.a}}"];
   for (const path of [...paths, '/srv/a/{{vars.d | default ""}}']) {

@@ -392,7 +392,7 @@ class Loader {
         }
       }
     }
-    if (this.#problems.length === 0) this.#reviewContents(checks);
+    if (this.#problems.length === 0) this.#reviewContents(checks, given);
     // A command that sends the checks knows whether the stored schedule already has such a mistake.
     if (this.#problems.length === 0 && this.#options.isOffline) {
       for (const mistake of await findFileMistakes(checks)) this.#warn(mistake);
@@ -461,14 +461,17 @@ class Loader {
   }
 
   /** Reviews the checks with the contents of their files, before large contents become artifacts. */
-  #reviewContents(checks: readonly Check[]): void {
+  #reviewContents(checks: readonly Check[], written: readonly Check[]): void {
     // A command that sends the checks knows which members run Debian.
     for (const { isOfDebian, isCertain, ...warning } of warnOfIgnoredFiles(checks)) {
       this.#warn({ ...warning, isCertain: isCertain && !isOfDebian });
     }
-    for (const mistake of findBrokenScripts(checks)) this.#warn(mistake);
     const sent = this.#options.forBatch ? checks.map(withoutSource) : [];
-    for (const warning of privateKeyWarnings(sent)) this.#warn({ ...warning, isCertain: true });
+    for (const mistake of [...findBrokenScripts(checks), ...privateKeyWarnings(sent)]) {
+      const { fields } = written.find(({ name }) => name === mistake.check)!;
+      const isOfSource = mistake.field === "content" && "source" in fields;
+      this.#warn({ ...mistake, ...isOfSource && { field: "source" }, isCertain: true });
+    }
   }
 
   #warnOfUnusedNames(): void {
@@ -487,9 +490,11 @@ class Loader {
       name,
     ) => !this.#files.named.has(name) && !this.#options.optionalVariables?.includes(name));
     if (unused === undefined || this.#problems.length > 0) return;
-    throw new UsageError(
-      `no check file uses vars.${unused}: leave out -var ${unused}, or correct it`,
-    );
+    // The flags of a fleet file are optional for each of its schedules.
+    const remedy = this.#options.sharedVariables
+      ? 'remove it from the key "var"'
+      : `leave out -var ${unused}`;
+    throw new UsageError(`no check file uses vars.${unused}: ${remedy}, or correct it`);
   }
 
   #read(): Check[] {

@@ -21,12 +21,15 @@ import { isForAll } from "./send_batch.ts";
 import { findTerminalProgram } from "./terminal_programs.ts";
 
 /** What may precede the program of a shell command without reading its input. */
-const WRAPPERS = String.raw`^\s*(?:(?:sudo|exec|(?:\S*/)?(?:ba|da|z)?sh\s+-c)\s+['"]?)*(?:\S*/)?`;
+const WRAPPERS = String.raw`\s*(?:(?:sudo|exec|(?:\S*/)?(?:ba|da|z)?sh\s+-c)\s+['"]?)*(?:\S*/)?`;
+/** A command that prepares a file and leaves stdin as it is, with the separator that follows it. */
+const PREPARATION = WRAPPERS + String.raw`(?:cd|mkdir|umask|set|export|touch|chmod|chown)` +
+  String.raw`(?:[ \t][^;&|<(\x60\n]*)?(?:&&|[;\n])`;
 /** The rest of a simple command, if it has no input of its own. */
 const WITHOUT_INPUT = String.raw`(?![^;&|\n]*<)`;
-/** `cat >FILE` or `tee FILE` as the first command. A device, such as /dev/null, loses nothing. */
+/** `cat >FILE` or `tee FILE` as the first command, or after preparations. A device, such as /dev/null, loses nothing. */
 const WRITES_STDIN = new RegExp(
-  WRAPPERS + WITHOUT_INPUT +
+  `^(?:${PREPARATION}){0,8}` + WRAPPERS + WITHOUT_INPUT +
     String.raw`(?:cat(?:\s+-)?\s*1?>[>|]?\s*|tee(?:\s+-\S+)*\s+)(?!['"]?/dev/)[^\s>&|;-]`,
 );
 
@@ -68,15 +71,16 @@ function terminalWarning({ settings }: ContextOf<"run">): string | undefined {
 function refuseUnsentInput({ settings, unreadInput }: ContextOf<"run">): void {
   const { words = [], sendsStdin, scriptFile, signKeyFile, tokenFile } = settings;
   if (!unreadInput || sendsStdin || [scriptFile, signKeyFile, tokenFile].includes("-")) return;
-  if (unreadInput === "file") {
+  if (scriptFile === undefined && WRITES_STDIN.test(words.join(" "))) {
+    const input = unreadInput === "file" ? "a file" : "a pipe or a here-document";
     throw makeRefusal(
-      "stdin is a file, but the command would not get it: give -stdin to send it, or </dev/null",
+      `stdin is ${input}, but the command would not get it, and would write nothing to its file: ` +
+        'put -stdin before "run" to send it',
     );
   }
-  if (scriptFile !== undefined || !WRITES_STDIN.test(words.join(" "))) return;
+  if (unreadInput !== "file") return;
   throw makeRefusal(
-    "stdin is a pipe or a here-document, but the command would not get it, and would write nothing " +
-      'to its file: put -stdin before "run" to send it, or give </dev/null',
+    "stdin is a file, but the command would not get it: give -stdin to send it, or </dev/null",
   );
 }
 

@@ -84,7 +84,7 @@ Deno.test("members agree on the id of their cluster, and keep it", async () => {
 const REFUSED: Record<string, [(node: WorldDaemon) => Promise<unknown>, string]> = {
   "a key": [(node) => configure(node, [NEW], []).start(), "shares no key"],
   "a reloaded key": [(node) => configure(node, [NEW], []).reload(), "shares no key"],
-  "no key": [(node) => node.start({ keyringFile: undefined }), "shares no key"],
+  "no key": [(node) => node.start({ keyringFile: undefined }), "give -keyring-file"],
   "a label": [(node) => node.start({ label: "eu" }), 'label has changed from "" to "eu"'],
 };
 
