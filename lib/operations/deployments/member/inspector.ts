@@ -164,14 +164,15 @@ export class Inspector {
     const { checks } = schedule.definition;
     const services = checks.filter(wantsRunningService).map((check) => check.name);
     const ofServices = findWaiting(checks, services);
-    const cleanUps = failed.filter((it) => this.#isCleanUp(schedule, it)).map((it) => it.check);
-    const behindCleanUps = findWaiting(checks, cleanUps);
+    const due = failed.filter((it) => this.#isCleanUp(schedule, it) || awaitsCron(schedule, it))
+      .map((it) => it.check);
+    const behindDue = findWaiting(checks, due);
     const found = failed.flatMap(
       ({ check, outcome, details = outcome.reason ?? "", evidence, isRejected }): NewFailure[] => {
         if (isIgnored(this.#deployment, name, check) && !isRejected) return [];
         if (this.#host.isAccepted(name, check)) return [];
-        if (cleanUps.includes(check)) return [];
-        if (outcome.status === "skipped" && behindCleanUps.has(check)) return [];
+        if (due.includes(check)) return [];
+        if (outcome.status === "skipped" && behindDue.has(check)) return [];
         const change = this.#compare(schedule, check);
         // The baseline of a retry has the damage of the try before it, and a late one that of the earlier steps.
         const isOpen = this.#isOpen(name, check) ||
@@ -464,6 +465,12 @@ export class Inspector {
     if (!wasTargeted || old === undefined) return "added";
     return now && hashCheck(old) !== hashCheck(now) ? "changed" : "same";
   }
+}
+
+/** Whether a result only says that a repair is due in the stage of a cron schedule, which runs no actions. */
+function awaitsCron({ isStaged, definition }: Schedule, { check, outcome }: JudgedResult): boolean {
+  return isStaged && definition.timing.type === "cron" && outcome.status === "fail" &&
+    definition.checks.some(({ name, action }) => name === check && action !== undefined);
 }
 
 /** Whether a check did not run, because the audit log is full. On an unchanged member, no change has caused that. */
