@@ -60,6 +60,8 @@ export interface ScheduleChange {
   /** For a rollback: the version whose definition it restores, if that is known. */
   readonly restores?: number | undefined;
   readonly dryRun?: true;
+  /** In a dry run: whether values that are hidden from the token may differ too. */
+  readonly isUnsure?: boolean | undefined;
   /** Absent in a dry run. */
   readonly receipts?: readonly MemberReceipt[];
   /** With `-wait`. */
@@ -322,14 +324,15 @@ export function differenceText(all: readonly DefinitionChange[], options: TextOp
 }
 
 function summaryText(
-  { schedule, version, change, dryRun, runsOn, restores, receipts = [] }: ScheduleChange,
+  { schedule, version, change, dryRun, isUnsure, runsOn, restores, receipts = [] }: ScheduleChange,
   options: TextOptions,
 ): string {
   const done = change.replace("_", " ");
   const members = options.terminal && runsOn &&
     (runsOn.length === 0 ? "no member yet" : membersOnScreen(runsOn));
   if (dryRun) {
-    const effect = change === "unchanged" ? "is unchanged" : `would be ${done}`;
+    const same = isUnsure ? "was not compared in full" : "is unchanged";
+    const effect = change === "unchanged" ? same : `would be ${done}`;
     const where = members && change === "added" ? `, to run on ${members}` : "";
     const earlier = restores ? `the definition of version ${restores}` : "its previous definition";
     const back = options.terminal && change === "rolled_back"

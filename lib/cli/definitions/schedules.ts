@@ -360,7 +360,7 @@ export const SCHEDULE_COMMANDS = {
         on: true,
         meaning: "Also remove the schedules that this fleet file has deployed, and no longer " +
           "lists. If the file has a `secrets` section, the same applies to its secrets. Secrets " +
-          "that you set with `gcheck secret set` stay. A file without a `name` is refused if it " +
+          "that you set with `gcheck secret set` stay. A file is refused if it " +
           "cannot tell its own schedules from those of another fleet file.",
       },
       ...STAGES,
@@ -387,7 +387,6 @@ export const SCHEDULE_COMMANDS = {
     },
     validate(line) {
       const { strict, dryRun } = line.settings;
-      checkNeededFlag(line.given, "stage-delay", "batch-size");
       requireTextForDiff(line);
       checkWait(line.given);
       if (!strict || dryRun) return;

@@ -315,7 +315,11 @@ function scheduleText(
   const members = change === "added" ? `, for ${names(targeted) || "no member yet"}` : "";
   const isBrief = options.isAsked && !options.verbose;
   const differences = isBrief ? shortenDifferences(record) : record.differences;
-  const verb = preview.plan.isOnlySigned ? "is unchanged, and will be signed" : CHANGES[change];
+  const verb = change === "unchanged" && preview.plan.isUnsure
+    ? "was not compared in full"
+    : preview.plan.isOnlySigned
+    ? "is unchanged, and will be signed"
+    : CHANGES[change];
   const head = `schedule ${schedule} ${verb}${members}`;
   return headText(head, options) +
     linesText(describeReplaced(preview, options.authors.get(schedule)), options) +
@@ -420,10 +424,11 @@ function summarize(
       terminal ? ` ${DOWN}` : " unreachable",
     ),
   ];
-  const head = empty || work.length === 0
-    ? `no changes${isAsked ? "" : " in the definitions"}`
-    : work.join(", ");
-  return `Plan: ${[head, ...problems].join("; ")}.`;
+  const partial = previews.filter(({ plan }) => plan.isUnsure).length;
+  const scope = partial > 0 ? " in what was compared" : isAsked ? "" : " in the definitions";
+  const head = empty || work.length === 0 ? `no changes${scope}` : work.join(", ");
+  const doubts = some(partial, "schedule", " not compared in full");
+  return `Plan: ${[head, ...doubts, ...problems].join("; ")}.`;
 }
 
 /** Lines that wrap on a terminal, each below its own indentation. */

@@ -6,12 +6,11 @@
 import { describeNames } from "../../model/views/name_list.ts";
 import { BATCH_LABEL } from "../../model/views/node_results.ts";
 import { isUp } from "../../model/views/read_model.ts";
-import { isWithinLimit } from "../../model/target_limit.ts";
-import { listDefinitions } from "../../operations/schedules/versions.ts";
 import { fingerprint } from "../../operations/security/allowed_signers.ts";
-import { findRefusing, type KeySurvey, listLimits } from "../../operations/security/key_survey.ts";
+import { findRefusing, type KeySurvey } from "../../operations/security/key_survey.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
+import { findExcess } from "../commands/schedules/schedules_to_sign.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";
 
@@ -31,8 +30,9 @@ export async function findSignatureRefusal(
 ): Promise<SignatureRefusal | undefined> {
   const { signer } = compared;
   const { refusing, survey } = await listRefusing(context, compared);
-  const excess = signer && survey && findExcess(survey, signer.key.publicKey, previews);
-  if (excess !== undefined) return excess;
+  const plans = previews.map(({ plan }) => plan);
+  const excess = signer && survey && findExcess(survey, signer, plans);
+  if (excess !== undefined) return { ...excess, mayBeForced: false };
   const targeted = new Set(previews.flatMap((it) => [...it.targeted, ...it.targetedBefore]));
   const inside = refusing.filter((name) => targeted.has(name));
   // A member that is too old cannot be asked for its keys, but it refuses the dry run.
@@ -56,30 +56,6 @@ export async function findSignatureRefusal(
     remedy: 'add it to the trusted keys there with "gcheck keys trust", or sign with another key',
     mayBeForced,
   };
-}
-
-/** The first schedule whose stored or new target goes beyond the limit of a key. */
-function findExcess(
-  survey: KeySurvey,
-  key: Uint8Array,
-  previews: readonly SchedulePreview[],
-): SignatureRefusal | undefined {
-  for (const limit of listLimits(survey, key)) {
-    for (const { plan: { name, versions, next } } of previews) {
-      const [isStoredWithin, isNewWithin] = [versions, next].map((each) =>
-        listDefinitions(each).every(({ target }) => isWithinLimit(target, limit))
-      );
-      if (isStoredWithin && isNewWithin) continue;
-      return {
-        problem: `the key is limited to ${
-          JSON.stringify(limit)
-        }, and schedule ${name} may target other members`,
-        remedy: isStoredWithin ? "add those conditions to its target" : "sign with another key",
-        mayBeForced: false,
-      };
-    }
-  }
-  return undefined;
 }
 
 async function listRefusing(

@@ -33,7 +33,8 @@ jobs:
     runs-on: { group: fleet-view }
     steps:
       - uses: actions/checkout@v7.0.1
-      - run: ./ci.sh plan -strict=${{ github.event_name == 'schedule' }}
+      # Exit code 3: all that this token can compare is the same. It cannot read a kept value of -var.
+      - run: ./ci.sh plan -strict=${{ github.event_name == 'schedule' }} || [ $? = 3 ]
         env:
           TOKEN: ${{ secrets.TOKEN }}
   deploy:

@@ -19,7 +19,8 @@ import { askOrWarn, refuseMistakes } from "../../safety_checks.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { ContextOf } from "../context.ts";
 import { printNextRuns } from "./next_runs.ts";
-import { readCluster, writePlan } from "./schedule_plan.ts";
+import { type Plan, readCluster, writePlan } from "./schedule_plan.ts";
+import { askForKeys, findExcess } from "./schedules_to_sign.ts";
 import { listTested, readRunning } from "./tested_schedules.ts";
 import { deriveContext } from "../derived_context.ts";
 import { Interrupted } from "../interrupted.ts";
@@ -41,6 +42,11 @@ import { makeConfirmation } from "../entries.ts";
 export async function planApply(context: ContextOf<"apply">): Promise<PlannedChange> {
   const { argument = "", dryRun, showsFiles } = context.settings;
   const listing = await listFleet(context, argument, await readSource(context, argument));
+  if (context.settings.watchMs !== undefined && !hasBatchSize(context, listing)) {
+    throw new UsageError(
+      "flag -stage-delay needs -batch-size, or that key in the file: give both, or leave it out",
+    );
+  }
   const staging = isStaged(context, listing) && await import("../deploy/deploy.ts");
   const names = listing.selected.map(({ name }) => name);
   const [cluster, running] = await Promise.all([
@@ -61,7 +67,9 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
   }
   const tested = listTested(context, running, steps.map(({ plan }) => plan));
   refuseMistakes(context, [...mistakes, ...tested]);
-  await askOrWarn(context, describeOtherOrigins(file, steps.map(({ plan }) => plan), cluster));
+  const own = steps.map(({ plan }) => plan).filter(({ name }) => !untouched.includes(name));
+  await refuseExcess(context, own, signer);
+  await askOrWarn(context, describeOtherOrigins(file, own, cluster));
   return {
     needs: dryRun ? undefined : "admin",
     isUnchanged: steps.every(isUnchanged) && secrets?.isUnchanged !== false,
@@ -72,9 +80,7 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
       await secrets?.set(steps.map(({ plan }) => plan));
       const changes = await sendSteps(context, steps, signer);
       await secrets?.prune();
-      const plans = steps.map(({ plan }) => plan)
-        .filter(({ name }) => !dryRun && !untouched.includes(name));
-      await recordOrigins(context, file, { plans, cluster, signer });
+      await recordOrigins(context, file, { plans: dryRun ? [] : own, cluster, signer });
       await printNextRuns(context, changes);
       // Wait only after all are sent, since the checks of one schedule may need the repairs of a later one.
       await Promise.all(changes.map((change, index) => awaitCopies(steps[index]!.plan, change)));
@@ -88,9 +94,25 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
   };
 }
 
+/** Raises `UsageError` if a limited key may not sign all changes. The daemon would refuse only halfway through. */
+async function refuseExcess(
+  context: ContextOf<"apply">,
+  plans: readonly Plan[],
+  signer: Signer | undefined,
+): Promise<void> {
+  const changed = plans.filter(({ change }) => change.change !== "unchanged");
+  const survey = signer && changed.length > 0 && await askForKeys(context);
+  const excess = survey && findExcess(survey, signer, changed);
+  if (excess) throw new UsageError(`${excess.problem}: ${excess.remedy}; nothing was sent`);
+}
+
 /** Whether the command deploys, because `-batch-size` is given as a flag or as a key of the file. */
-export function isStaged({ settings }: ContextOf<"apply">, { selected }: FleetListing): boolean {
-  return !settings.dryRun && selected.some((it) => settings.rollout ?? it.settings.rollout);
+export function isStaged(context: ContextOf<"apply">, listing: FleetListing): boolean {
+  return !context.settings.dryRun && hasBatchSize(context, listing);
+}
+
+function hasBatchSize({ settings }: ContextOf<"apply">, { selected }: FleetListing): boolean {
+  return selected.some((it) => settings.rollout ?? it.settings.rollout);
 }
 
 /** On a terminal, says that no result was awaited if a schedule went to all its members at once. */

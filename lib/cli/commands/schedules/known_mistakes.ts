@@ -14,7 +14,9 @@ import type { CommandContext, ContextWith } from "../context.ts";
 import type { FleetFile } from "./fleet_reader.ts";
 import { hasTarget } from "./kept_settings.ts";
 import type { Definition } from "../../../operations/schedules/definition.ts";
-import { findRecordedOrigin } from "./origins.ts";
+import type { VariableOverride } from "../../../operations/schedules/overrides.ts";
+import { findRecordedOrigin, isOfFleet, isSameFile } from "./origins.ts";
+import { adviseFlags } from "./stored_overrides.ts";
 import type { ClusterFacts, Plan, Stored } from "./schedule_plan.ts";
 
 /** Describes each target or `-vars` that a file or its flags have left out, and that would change a schedule. */
@@ -63,6 +65,48 @@ export function listOmissions(
     }
     return found;
   });
+}
+
+/**
+ * Describes each value of `-var` that a new schedule of a fleet file would lose, because it may be an `unlisted` one
+ * under another name. Warns if a schedule that the file still lists keeps such a value.
+ */
+export function reviewLostOverrides(
+  context: ContextWith<"variables" | "unsetVariables">,
+  { origin, wanted, omitted = [] }: Pick<FleetFile, "origin" | "wanted" | "omitted">,
+  { plans, unlisted, cluster }: {
+    readonly plans: readonly Plan[];
+    readonly unlisted: readonly Stored[];
+    readonly cluster: Pick<ClusterFacts, "schedules" | "members">;
+  },
+): string[] {
+  if (origin === undefined || origin.isRole) return [];
+  const { variables: given = {}, unsetVariables: unset = [] } = context.settings;
+  const kept = [...unlisted, ...plans].flatMap(({ name: schedule, versions: { present } }) => {
+    const last = findRecordedOrigin(cluster, schedule);
+    if (!isOfFleet(last) || !isSameFile(last, origin)) return [];
+    const isListed = omitted.includes(schedule) || plans.some(({ name }) => name === schedule);
+    const overrides: readonly VariableOverride[] = present?.overrides ??
+      last.overridden?.map((name) => ({ name })) ?? [];
+    return overrides.map((override) => ({ ...override, schedule, isListed }));
+  }).filter(({ name }) => !Object.hasOwn(given, name) && !unset.includes(name));
+  const found: string[] = [];
+  for (const { draft, variables } of wanted) {
+    if (plans.find(({ name }) => name === draft.name)!.versions.present) continue;
+    for (const name of variables?.used ?? []) {
+      // Another value in the file would have ended the stored one too.
+      const own = variables!.findOwnValue(name)?.digest;
+      const same = kept.filter((it) => it.name === name && own === (it.fleet ?? own));
+      const keeper = same.find(({ isListed }) => !isListed) ?? same[0];
+      if (keeper === undefined) continue;
+      const message =
+        `the new schedule ${draft.name} would get the file's value of vars.${name}, ` +
+        `and not the -var that schedule ${keeper.schedule} keeps: ${adviseFlags([name])}`;
+      if (keeper.isListed) warn(context, message);
+      else found.push(message);
+    }
+  }
+  return found;
 }
 
 /** The variables that a role still uses, and had from a source that is omitted. One that is given decides itself. */

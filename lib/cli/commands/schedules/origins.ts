@@ -65,6 +65,16 @@ export function hasSamePath(origin: ScheduleOrigin | undefined, { path }: FileOr
   return origin?.path === path && origin.fleet === undefined && origin.kind !== "role";
 }
 
+/** Whether a schedule came from this file: by the name if both have one, and else by the path. */
+export function isSameFile(origin: ScheduleOrigin, file: FileOrigin): boolean {
+  return origin.fleet && file.fleet ? origin.fleet === file.fleet : origin.path === file.path;
+}
+
+/** Such as `fleet.yaml (staging)`. */
+export function describeOrigin({ path, fleet }: ScheduleOrigin): string {
+  return `${path}${fleet ? ` (${fleet})` : ""}`;
+}
+
 /** Tells the fleet files of two repositories apart, which have the same path and no name. */
 function findLineage(
   { origin, wanted, omitted = [] }: SentFile,
@@ -77,7 +87,7 @@ function findLineage(
   return shared ? shared.origin!.lineage : recorded.length > 0 ? names[0] : undefined;
 }
 
-/** Warns of each changed schedule that came from another file. That is only a guess: it may be a copy of this one. */
+/** Warns of each schedule that the file takes from another one. That is only a guess: it may be a copy of this one. */
 export function describeOtherOrigins(
   { origin: own }: SentFile,
   plans: readonly Plan[],
@@ -86,10 +96,14 @@ export function describeOtherOrigins(
   return plans.flatMap(({ name, change: { change } }) => {
     const last = findRecordedOrigin(cluster, name);
     if (own === undefined || last === undefined) return [];
-    if (change === "unchanged" || change === "removed") return [];
-    if (own.fleet && last.fleet ? own.fleet === last.fleet : own.path === last.path) return [];
-    const source = `${last.path}${last.fleet ? ` (${last.fleet})` : ""}`;
-    return `this replaces schedule ${name}, which came from another file: ${source}`;
+    if (change === "removed" || isSameFile(last, own)) return [];
+    const source = describeOrigin(last);
+    if (change !== "unchanged") {
+      return `this replaces schedule ${name}, which came from another file: ${source}`;
+    }
+    if (own.isRole || !isOfFleet(last)) return [];
+    return `this takes schedule ${name} over from ${source}, whose -prune then no longer removes ` +
+      "it: to give it back, deploy that file";
   });
 }
 

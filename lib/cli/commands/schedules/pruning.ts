@@ -1,8 +1,9 @@
 /**
  * Decides what belongs to a fleet file, and so may be removed by `-prune`.
  *
- * A file with a `name` owns what was deployed under that name. A file without one owns what has the same origin as
- * a schedule that it still lists. If it cannot tell its own from that of another fleet file, it is refused.
+ * A file owns what has the same origin as a schedule that it still lists, also if it has since got a name, or has
+ * moved with its name. A file with a `name` also owns all that was deployed under that name from its path. If a file
+ * cannot tell its own from that of another fleet file, it is refused.
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
@@ -14,7 +15,7 @@ import { listDefinitions } from "../../../operations/schedules/versions.ts";
 import { listLeftBehind } from "../../left_behind.ts";
 import { warn } from "../../safety_checks.ts";
 import type { ContextWith } from "../context.ts";
-import { type FileOrigin, hasSamePath } from "./origins.ts";
+import { describeOrigin, type FileOrigin, hasSamePath, isOfFleet } from "./origins.ts";
 import type { Plan, Stored } from "./schedule_plan.ts";
 
 /**
@@ -31,21 +32,38 @@ export function findOwnUnlisted(
   },
 ): string[] {
   const shared = schedules.filter(({ name }) => plans.some((it) => it.name === name));
-  const { own = [], doubtful = [], single = [] } = Object.groupBy(unlisted, (stored) => {
-    const { origin } = schedules.find(({ name }) => name === stored.name)!;
-    if (file.fleet !== undefined) return origin?.fleet === file.fleet ? "own" : "other";
-    // `apply` of an earlier release has recorded no origins.
-    if (origin === undefined) return shared.some((it) => !it.origin) ? "own" : "single";
-    if (origin.kind === "role") return "single";
-    const isOwn = hasSamePath(origin, file) && (
-      shared.some((it) => hasSamePath(it.origin, file) && it.origin!.lineage === origin.lineage) ||
-      plans.some((plan) => isRenamed(stored, plan))
-    );
-    return isOwn ? "own" : "doubtful";
-  });
+  const findOrigin = (name: string) => schedules.find((each) => each.name === name)!.origin;
+  const { own = [], doubtful = [], single = [], taken = [] } = Object.groupBy(
+    unlisted,
+    (stored) => {
+      const origin = findOrigin(stored.name);
+      const isShared = shared.some((it) => isSameOrigin(it.origin, origin));
+      if (file.fleet !== undefined) {
+        if (origin?.fleet === file.fleet) {
+          // The name may have been copied into another file.
+          return isShared || origin.path === file.path ? "own" : "doubtful";
+        }
+        if (!isShared || !isOfFleet(origin)) return "other";
+        return hasSamePath(origin, file) ? "own" : "taken";
+      }
+      // `apply` of an earlier release has recorded no origins.
+      if (origin === undefined) return shared.some((it) => !it.origin) ? "own" : "single";
+      if (origin.kind === "role") return "single";
+      const isOwn = hasSamePath(origin, file) &&
+        (isShared || plans.some((plan) => isRenamed(stored, plan)));
+      return isOwn ? "own" : "doubtful";
+    },
+  );
   if (context.settings.prunes && doubtful[0] !== undefined) {
-    const { name, origin } = schedules.find(({ name }) => name === doubtful[0]!.name)!;
-    throw refusePruning("schedule", name, describeDoubt(origin!, file));
+    const { name } = doubtful[0];
+    throw refusePruning("schedule", name, describeDoubt(findOrigin(name)!, file), file);
+  }
+  for (const { name } of context.settings.prunes ? taken : []) {
+    warn(
+      context,
+      `-prune keeps schedule ${name}, which came from ${describeOrigin(findOrigin(name)!)}: ` +
+        adviseRemoval("schedule", name),
+    );
   }
   for (const { name } of context.settings.prunes ? single : []) {
     warn(
@@ -58,17 +76,31 @@ export function findOwnUnlisted(
 }
 
 /** The refusal of `-prune` for a schedule or secret that came from the file `from`. */
-export function refusePruning(kind: "schedule" | "secret", name: string, from: string): UsageError {
+export function refusePruning(
+  kind: "schedule" | "secret",
+  name: string,
+  from: string,
+  file: FileOrigin,
+): UsageError {
+  const naming = file.fleet === undefined ? 'a name, such as "name: staging"' : "another name";
   return new UsageError(
-    `-prune would remove ${kind} ${name}, which came from ${from}: give this file a name, such as ` +
-      `"name: staging", so that -prune takes only its own; if nobody needs the ${kind}, run ` +
-      `"gcheck ${kind} remove ${name}"; nothing was sent`,
+    `-prune would remove ${kind} ${name}, which came from ${from}: give this file ${naming}, ` +
+      `so that -prune takes only its own; ${adviseRemoval(kind, name)}; nothing was sent`,
   );
+}
+
+function adviseRemoval(kind: "schedule" | "secret", name: string): string {
+  return `only if that file is no longer in use, run "gcheck ${kind} remove ${name}"`;
+}
+
+function isSameOrigin(one: ScheduleOrigin | undefined, other: ScheduleOrigin | undefined): boolean {
+  return (one?.kind === "role") === (other?.kind === "role") &&
+    (["path", "fleet", "lineage"] as const).every((key) => one?.[key] === other?.[key]);
 }
 
 function describeDoubt(origin: ScheduleOrigin, file: FileOrigin): string {
   if (hasSamePath(origin, file)) return `a ${file.path} that shares no schedule with this one`;
-  return `another file, ${origin.path}${origin.fleet ? ` (${origin.fleet})` : ""}`;
+  return `another file, ${describeOrigin(origin)}`;
 }
 
 /** Whether a secret's file is this path. An earlier release has recorded the path as it was typed. */

@@ -30,7 +30,12 @@ import { reviewForMembers } from "../member_review.ts";
 import { reviewFolders } from "../upload.ts";
 import type { FleetFile } from "./fleet_reader.ts";
 import type { Wanted } from "./schedule_reader.ts";
-import { listOmissions, listPresent, reviewSharedPaths } from "./known_mistakes.ts";
+import {
+  listOmissions,
+  listPresent,
+  reviewLostOverrides,
+  reviewSharedPaths,
+} from "./known_mistakes.ts";
 import type { ClusterFacts, Draft, Plan, Stored } from "./schedule_plan.ts";
 
 /** What a review has found. */
@@ -45,7 +50,7 @@ export interface Review {
 
 /** A change of schedules. */
 export interface ReviewedChange {
-  readonly file: Pick<FleetFile, "origin" | "wanted" | "rollback">;
+  readonly file: Pick<FleetFile, "origin" | "wanted" | "omitted" | "rollback">;
   /** One for each schedule of the file. */
   readonly plans: readonly Plan[];
   /** The other schedules that stay, and those that are removed. */
@@ -94,6 +99,7 @@ export async function reviewChange(
   }
   others.push(
     ...listOmissions(file, plans, cluster),
+    ...reviewLostOverrides(context, file, { plans, unlisted: [...staying, ...removed], cluster }),
     ...reviewSharedPaths(context, {
       stored: [...plans, ...staying, ...removed],
       after: [

@@ -5,11 +5,19 @@
 import { UsageError } from "../../../base/errors.ts";
 import { type ValueSource, withSource } from "../../../base/flag_errors.ts";
 import { quoteWord } from "../../../base/quote.ts";
+import { hasSecretFile } from "../../../checks/file_fields.ts";
 import type { GivenVariables, LoadOptions } from "../../../checks/language/files/load.ts";
 import type { Check } from "../../../model/check.ts";
-import type { KeptVariableRecord } from "../../../model/views/records/plan_records.ts";
+import type {
+  KeptVariableRecord,
+  VariableChangeRecord,
+} from "../../../model/views/records/plan_records.ts";
+import type { VariableOverride } from "../../../operations/schedules/overrides.ts";
 import { decodeVersions, listDefinitions } from "../../../operations/schedules/versions.ts";
-import { describeKeptVariable } from "../../../model/views/variable_changes.ts";
+import {
+  describeKeptVariable,
+  describeVariableChange,
+} from "../../../model/views/variable_changes.ts";
 import { printLine } from "../../schedule_output.ts";
 import { type FileMistake, warn } from "../../safety_checks.ts";
 import { collectingMistakes } from "../check_file.ts";
@@ -19,7 +27,7 @@ import { findRecordedOrigin, isOfFleet } from "./origins.ts";
 import { OverrideChoice } from "./override_choice.ts";
 import { draftOf } from "./schedule_draft.ts";
 import type { ClusterFacts, Draft } from "./schedule_plan.ts";
-import { NO_OVERRIDES, readOverrides } from "./stored_overrides.ts";
+import { NO_OVERRIDES, readOverrides, type StoredOverrides } from "./stored_overrides.ts";
 
 /** A schedule of a file, with its checks. */
 export interface Wanted {
@@ -33,6 +41,8 @@ export interface Wanted {
   readonly mistakes?: readonly FileMistake[];
   /** The values of an earlier `-var` that stay. */
   readonly kept?: readonly KeptVariableRecord[] | undefined;
+  /** Those that end, so that the file's own values apply. */
+  readonly dropped?: readonly VariableChangeRecord[] | undefined;
   /** What it was rendered for; absent for a stored version. */
   readonly source?: ScheduleSource | undefined;
   /** As in `DeploymentStep`. */
@@ -107,6 +117,7 @@ export async function readSchedule(
     kept: keptNames.map((each) =>
       hidden.includes(each) ? { name: each } : describeKept(each, variables)
     ),
+    dropped: listDropped(stored, overrides, variables),
   };
 }
 
@@ -129,11 +140,14 @@ export async function refreshSchedule(wanted: Wanted, cluster: ClusterFacts): Pr
   throw new UsageError(`schedule ${name} has changed meanwhile: repeat the command`);
 }
 
-/** For a command without a plan: prints the values of an earlier `-var` that stay. */
-export function printKept(context: CommandContext, { draft, kept = [] }: Wanted): void {
-  for (const each of kept) {
-    printLine(context, `schedule ${draft.name} ${describeKeptVariable(each)}`);
-  }
+/** For a command without a plan: prints the values of an earlier `-var` that stay, and those that end. */
+export function printKept(context: CommandContext, wanted: Wanted): void {
+  const { draft, kept = [], dropped = [] } = wanted;
+  const lines = [
+    ...kept.map(describeKeptVariable),
+    ...dropped.map((each) => `drops -var ${each.name}; variable ${describeVariableChange(each)}`),
+  ];
+  for (const line of lines) printLine(context, `schedule ${draft.name} ${line}`);
 }
 
 /** Raises `UsageError` for a name of `-unset-var` that is probably mistyped. To repeat the flag is no mistake. */
@@ -160,6 +174,21 @@ function describeKept(name: string, variables: GivenVariables | undefined): Kept
     ...value !== undefined && { value },
     ...value !== undefined && own?.shown !== undefined && { overrides: own.shown },
   };
+}
+
+function listDropped(
+  { known, definition }: StoredOverrides,
+  staying: readonly VariableOverride[],
+  variables: GivenVariables | undefined,
+): VariableChangeRecord[] {
+  const ending = known.filter(({ name }) => !staying.some((it) => it.name === name));
+  return ending.map(({ name, value: before }) => {
+    const after = variables?.listValues().find((it) => it.name === name)?.shown;
+    const mayBeSecret = definition?.checks.some(hasSecretFile);
+    return before === undefined || after === undefined || mayBeSecret
+      ? { name }
+      : { name, before, after };
+  });
 }
 
 function warnOfHidden(

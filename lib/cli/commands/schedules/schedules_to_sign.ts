@@ -4,6 +4,8 @@
  * are outside its limit.
  * @module
  */
+import { isWithinLimit } from "../../../model/target_limit.ts";
+import { listDefinitions } from "../../../operations/schedules/versions.ts";
 import { hasKey } from "../../../operations/security/allowed_signers.ts";
 import { verifySigner } from "../../../operations/security/countersignatures.ts";
 import { isEntryWithin } from "../../../daemon/api/limited_entries.ts";
@@ -57,6 +59,29 @@ export async function sortForeignSchedules(
     }
   }
   return found;
+}
+
+/** Describes the first schedule whose stored or new target goes beyond the limit of a key. */
+export function findExcess(
+  survey: KeySurvey,
+  { key }: Signer,
+  plans: readonly Plan[],
+): { problem: string; remedy: string } | undefined {
+  for (const limit of listLimits(survey, key.publicKey)) {
+    for (const { name, versions, next } of plans) {
+      const [isStoredWithin, isNewWithin] = [versions, next].map((each) =>
+        listDefinitions(each).every(({ target }) => isWithinLimit(target, limit))
+      );
+      if (isStoredWithin && isNewWithin) continue;
+      return {
+        problem: `the key is limited to ${
+          JSON.stringify(limit)
+        }, and schedule ${name} may target other members`,
+        remedy: isStoredWithin ? "add those conditions to its target" : "sign with another key",
+      };
+    }
+  }
+  return undefined;
 }
 
 /** Undefined in a dry run whose token may not ask for the members' keys. */

@@ -296,7 +296,7 @@ export async function planFleetSecrets(
   );
   for (const { name, fleetFile } of pruned) {
     if (origin.fleet === undefined && !isSameFleetFile(fleetFile!, origin)) {
-      throw refusePruning("secret", name, `another file, ${fleetFile}`);
+      throw refusePruning("secret", name, `another file, ${fleetFile}`, origin);
     }
     const users = remaining.filter(({ checks }) => namesSecret(checks, name));
     if (users.length === 0) continue;

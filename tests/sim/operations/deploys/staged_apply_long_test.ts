@@ -128,6 +128,14 @@ Deno.test("a schedule may break a check that a later one of the file replaces", 
   assertEquals(site.versions(), "two two");
 });
 
+Deno.test("-stage-delay needs -batch-size as a flag or as a key", async () => {
+  using site = await startApp(1);
+  assertMatch(await site.run("apply fleet.json -stage-delay 0s", 2), /needs -batch-size/);
+  site.write({ app: app("two") }, { app: { "batch-size": 1 } });
+  await site.run("apply fleet.json -stage-delay 0s");
+  assertEquals(site.versions(), "two");
+});
+
 Deno.test("a job repairs stage by stage, and a cron schedule passes with a repair that is due", async () => {
   using site = await startSite(2, { hasService: false });
   site.write({ app: app("bad") }, { app: { job: true } });
@@ -145,6 +153,27 @@ Deno.test("a job repairs stage by stage, and a cron schedule passes with a repai
   site.write({ due: { due, more: ask("health") } }, cron);
   assertMatch(await site.run(DEPLOY), /stage 2/);
   assertEquals(site.texts("/srv/due").join(""), "");
+});
+
+Deno.test("a new cron schedule passes its stages with due repairs, and fails with another check", async () => {
+  using site = await startSite(2, { hasService: false });
+  const cron = { due: { cron: "0 4 1 1 *" } };
+  site.programs.fails = () => false;
+  const role = (text) => ({ ...app(text), tidy: ask("fails", { action: "purge" }) });
+  site.write({ due: role("one") }, cron);
+  for (
+    const line of [
+      "schedule add first -file due.json -cron @yearly -batch-size 1 -stage-delay 0s",
+      "schedule add first -file due.json -cron @monthly -batch-size 1 -job",
+      "schedule remove first",
+      DEPLOY,
+    ]
+  ) await site.run(line);
+  site.write({ due: role("two") }, cron);
+  assertMatch(await site.run(APPLY), /stage 2/);
+  assertEquals(site.texts("/srv/app").join(""), "");
+  site.write({ due: { ...role("two"), other: ask("fails") } }, cron);
+  assertMatch(await site.run(DEPLOY, 1), /check other/);
 });
 
 Deno.test("a version that no member can try is not sent", async () => {

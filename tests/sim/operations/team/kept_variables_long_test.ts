@@ -93,6 +93,42 @@ Deno.test("the release of a role stays in its fleet file, until that gets anothe
   assertEquals(tag(), "2.0");
 });
 
+Deno.test("a renamed schedule does not lose its release, and a new one gets a warning", async () => {
+  using team = await startReleased();
+  const { files, run, tag } = team;
+  const keys = { file: "app.json", target: "role=web", var: { tag: "1.0" } };
+  const proxy = { target: "role=web" };
+  files["fleet.json"] = fleetOf({ proxy, shop: keys });
+  for (const line of ["deploy -prune", "apply -prune", "deploy -only shop"]) {
+    const refusal = await run(`${line} fleet.json ${as("ada")}`, line.includes("apply") ? 2 : 1);
+    assertMatch(refusal, /schedule app keeps: give -var tag=VALUE, or -unset-var tag/);
+  }
+  await run("plan fleet.json -prune -unset-var tag -sign ada");
+  await run(`${DEPLOY} -prune -var tag=1.1`);
+  assertEquals(tag(), "1.1");
+  files["worker.json"] = { conf: managed("/srv/worker", "{{vars.tag}}") };
+  files["fleet.json"] = fleetOf({ proxy, shop: keys, worker: { ...keys, file: "worker.json" } });
+  assertMatch(await run(DEPLOY), /warning: the new schedule worker .* schedule shop keeps/);
+  assertNotMatch(await run(DEPLOY), /warning/);
+});
+
+Deno.test("an unused variable of the fleet file is not called a flag", async () => {
+  using team = await startReleased();
+  team.files["fleet.json"] = fleetOf({ proxy: { var: { workers: 2 } } });
+  assertMatch(await team.run(DEPLOY, 2), /vars.workers: remove it from the key "var"/);
+});
+
+Deno.test("apply names the value that it drops, unless a check is secret", async () => {
+  for (const secret of [false, true]) {
+    using team = await startReleased(app("", { secret }));
+    team.setTag("2.0");
+    for (const flag of ["-dry-run", "-wait"]) {
+      const text = await team.run(`apply fleet.json ${flag} ${as("ada")}`);
+      assertMatch(text, secret ? /drops -var tag; variable tag changes/ : /tag: "1.1" -> "2.0"/);
+    }
+  }
+});
+
 Deno.test("a failed deploy and each rollback restore the earlier value", async () => {
   using team = await startReleased();
   const { files, run, tag, world } = team;
@@ -143,8 +179,12 @@ Deno.test("a token without admin reads no value, and its plan compares the rest"
   for (const options of [await team.withToken("view"), await team.withToken("check")]) {
     files["app.json"] = app();
     const plan = await run("plan fleet.json -strict -sign ada -trusted-keys operators", 3, options);
-    assertMatch(plan, /app is unchanged\n +keeps -var tag\n[^]*give -var tag=VALUE/);
+    assertMatch(plan, /app was not compared in full\n +keeps -var tag\n[^]*give -var tag=VALUE/);
+    assertMatch(plan, /Plan: no changes in what was compared; 1 schedule not compared in full/);
+    const dryRun = await run(`apply fleet.json -dry-run ${as("ada")}`, 0, options);
+    assertMatch(dryRun, /app was not compared in full/);
     files["app.json"] = { ...app(), ...check("added") };
+    await run("plan fleet.json -strict -sign ada -trusted-keys operators", 1, options);
     const { schedules } = await run("plan fleet.json -o json " + as("ada"), 0, options);
     assertEquals([...new Set(schedules[1].differences.map((it) => it.check))], ["added"]);
     const shown = await run("schedule show app -o json", 0, options);

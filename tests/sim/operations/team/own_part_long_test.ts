@@ -47,6 +47,16 @@ Deno.test("a limited key releases beside an unchanged schedule and secret, and c
   assertEquals(read("/srv/app"), "r1");
 });
 
+Deno.test("apply sends nothing if a limited key may not remove a schedule", async () => {
+  using team = await startShop();
+  team.files["fleet.json"] = fleetOf({ base: {}, app: { target: "role=web" } });
+  const { hash } = team.findEntry("app");
+  const refusal = await team.run(`apply fleet.json -prune -var tag=2 ${as("ci")}`, 2);
+  assertMatch(refusal, /limited to "role=web", and schedule db/);
+  assertNotMatch(refusal, /no longer manages/);
+  assertEquals(team.findEntry("app").hash, hash);
+});
+
 Deno.test("a schedule that a command leaves alone still counts for its health", async () => {
   for (const flags of [as("ci"), `-only app ${as("ada")}`]) {
     using team = await startShop();
@@ -122,6 +132,47 @@ Deno.test("-prune of a file without a name is refused beside another fleet file,
       assertMatch(await lab.run("secret list"), /live/);
     }
   }
+});
+
+Deno.test("a file that gets a name prunes what it has deployed without one", async () => {
+  using lab = await startSites();
+  const { send, list } = lab;
+  await send("deploy fleet.json", ["live"]);
+  await send("deploy mon.json", ["a", "b"]);
+  const refusal = await send("deploy mon.json -prune", ["a"], { status: 2 });
+  assertMatch(refusal, /only if that file is no longer in use/);
+  await send("deploy mon.json -prune", ["a"], { name: "mon" });
+  assertEquals(list(), "a,live");
+});
+
+Deno.test("a name that is copied into another file prunes nothing, and one that moves does", async () => {
+  using lab = await startSites();
+  const { send, list } = lab;
+  const name = "staging";
+  await send("deploy st.json", ["a", "b"], { name });
+  for (const _ of ["before", "after a deploy without -prune"]) {
+    const refusal = await send("deploy pr.json -prune", ["live"], { name, status: 2 });
+    assertMatch(refusal, /schedule a, .* st.json \(staging\): give this file another name/);
+    await send("deploy pr.json", ["live"], { name });
+  }
+  await send("deploy pr.json -prune", ["live"], { name: "production" });
+  await send("deploy moved.json -prune", ["a"], { name });
+  assertEquals(list(), "a,live");
+});
+
+Deno.test("a copy of a fleet file says that it takes the schedules over, and the advice works", async () => {
+  using lab = await startSites();
+  const { send, list } = lab;
+  const name = "live";
+  await send("deploy fleet.json", ["a", "b", "c"], { name });
+  const copy = (names) => send("deploy backup.json", names);
+  assertMatch(await copy(["a", "b", "c"]), /takes schedule a over from fleet.json \(live\)/);
+  await send("deploy fleet.json", ["a", "b", "c"], { name });
+  await send("deploy fleet.json -prune", ["a", "b"], { name });
+  assertEquals(list(), "a,b");
+  await copy(["a", "b"]);
+  const text = await send("deploy fleet.json -prune", ["a"], { name });
+  assertMatch(text, /-prune keeps schedule b, which came from backup.json/);
 });
 
 Deno.test("one fleet file prunes its own schedules and secrets, and keeps those of roles", async () => {
