@@ -7,7 +7,7 @@ import { basename, join } from "@std/path";
 import type { Warning } from "../base/errors.ts";
 import { listSome } from "../base/lists.ts";
 import { decodeLatin1 } from "../base/latin1.ts";
-import { judgeScriptHeader } from "../checks/language/files/script_header.ts";
+import { judgeScriptHeader } from "../model/interpreter_line.ts";
 import type { SourceListing } from "../operations/artifacts/source_listing.ts";
 
 /** The files that cron, logrotate and sshd ignore if their group may write to them. */

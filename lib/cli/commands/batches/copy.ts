@@ -9,6 +9,7 @@ import { validateWarning } from "../../../checks/repairs/validation.ts";
 import { fillIn } from "../../../checks/variables/fill.ts";
 import { clientNames, NO_VARIABLES } from "../../../checks/variables/names.ts";
 import { decodeLatin1 } from "../../../base/latin1.ts";
+import { judgeScriptHeader } from "../../../model/interpreter_line.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { bytesText } from "../../../base/byte_size.ts";
 import { UsageError } from "../../../base/errors.ts";
@@ -68,7 +69,6 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
   const newMode = sourceMode & 0o755;
   const wantedMode = mode === undefined ? newMode : parseInt(mode, 8);
   if (bytes && wantedMode & 0o111) {
-    const { judgeScriptHeader } = await import("../../../checks/language/files/script_header.ts");
     const fault = judgeScriptHeader(decodeLatin1(bytes));
     if (fault) refuseMistakes(context, [`${shownPath(source)} ${fault}`]);
   }
