@@ -258,8 +258,8 @@ export class Silences {
       ? listEnded(id, silence, this.#ends())
       : [];
     const staying = ended.length > 0 && findMembers(held, ended, () => this.#members());
-    // The target of an end only proves that a limited key may sign it.
-    const scope = silence.ends ? { target: undefined } : staying;
+    // These edits name their members. The target of an end only proves that a limited key may sign it.
+    const scope = (silence.ends || staying) && { ...staying, target: undefined };
     onEdit(entry, { id: name, ...silence, ...periodAt(silence, silence.createdAtMs), ...scope });
     onChange();
   }

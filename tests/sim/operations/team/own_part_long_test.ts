@@ -94,8 +94,8 @@ Deno.test("a stored mistake refuses no later change, and a new one is still refu
   await run("apply fleet.json");
   files["app.json"].second = odd("b");
   const refusal = await run("deploy fleet.json", 2);
-  assertMatch(refusal, /second/);
-  assertNotMatch(refusal, /"odd"/);
+  assertMatch(refusal, /^gcheck: (?!warning).*"second"/m);
+  assertNotMatch(refusal, /^gcheck: (?!warning).*"odd"/m);
 });
 
 /** Deploys fleet files with a schedule and a secret for each name. */
