@@ -98,6 +98,35 @@ export const START_FIRST_TRIALS: Record<string, (project: TestProject) => Promis
     assertEquals([await listWeb(project), await project.page()], ["shop:2 running", "two"]);
   },
 
+  async "start-first lets a container join a labelled network only when it is healthy"(project) {
+    const { host } = project;
+    const joining = (image, web = {}, label = "front") => ({
+      ...file(image, {
+        networks: { default: {}, front: { priority: 1, aliases: ["site"] } },
+        labels: { "gossipcheck.join-when-healthy": label },
+        ...web,
+      }),
+      networks: { front: { name: "front", external: true } },
+    });
+    await host.sh("docker network create --internal front");
+    await project.release(joining("shop:1"));
+    await host.sh(`docker run -d --init --name asker --network front shop:1 \\
+      sh -c 'while usleep 100000; do wget -qO- site 2>&1; done'`);
+    const listPages = () => host.sh("docker logs asker | sort -u");
+    const unhealthy = { healthcheck: { ...HEALTH, test: ["CMD", "false"] } };
+    assertMatch((await project.release(joining("shop:2", unhealthy))).all, /is unhealthy/);
+    assertEquals(await listPages(), "one");
+
+    assertMatch((await project.release(joining("shop:2"))).file, /^repaired/);
+    assertEquals(
+      await host.sh("docker exec asker sh -c 'wget -qO- site; wget -qO- web'"),
+      "two\ntwo",
+    );
+    await project.expect(/^pass/);
+    const plan = await project.release(joining("shop:1", {}, "frnt"), { flags: "-dry-run" });
+    assertMatch(plan.all, /refused.*it must name one of two or more networks of the service/);
+  },
+
   async "start-first stops first if it would lose the data of an anonymous volume"(project) {
     const storing = (image) => file(image, { volumes: ["/uploads"] });
     await project.release(storing("shop:1"));

@@ -30,11 +30,18 @@ export interface ServiceConfig {
   readonly depends_on?: ByName<{ readonly condition?: string; readonly restart?: boolean }>;
   readonly restart?: string;
   readonly healthcheck?: { readonly disable?: boolean };
+  readonly labels?: ByName<string>;
   readonly container_name?: string;
   readonly mac_address?: string;
   readonly ports?: readonly { readonly published?: string | number }[];
   readonly networks?: ByName<
-    | { ipv4_address?: string; ipv6_address?: string; mac_address?: string; aliases?: string[] }
+    | {
+      ipv4_address?: string;
+      ipv6_address?: string;
+      mac_address?: string;
+      aliases?: string[];
+      priority?: number;
+    }
     | null
   >;
   readonly ulimits?: ByName<number | { readonly soft?: number; readonly hard?: number }>;

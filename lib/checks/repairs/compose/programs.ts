@@ -174,17 +174,26 @@ done`,
 /**
  * Waits until the containers of the service `$3` are healthy, apart from the old ones `$4`, and then stops and removes
  * those. Without a health check, they must run for three seconds. If one fails, the new ones are removed instead,
- * apart from `$5`. `$6` is set if the service may restart.
+ * apart from `$5`. `$6` is set if the service may restart. Any further arguments are those of `docker network connect`
+ * for each new container, once all are healthy.
  */
 const SWITCH = {
   name: "switch-containers",
   text: `${ENTER_PROJECT}
 ${LIST}
 service=$1 old=$2 kept=$3 may_restart=$4
+shift 4
 others() { for id in $all; do case " $1 " in *" $id "*) ;; *) echo "$id" ;; esac; done; }
 all=$(list -a --no-trunc --filter "label=${LABEL}.service=$service") || exit
 new=$(others "$old $kept")
 [ -n "$new$kept" ] || exit 1
+give_up() {
+  echo "the new container $1; the old one has not stopped"
+  echo '${SERVICE_LOG_HEAD.trim()}'
+  printf '%s\\n' "$2"
+  printf '%s\\n' "$new" | xargs -r docker stop | xargs -r docker rm --force >/dev/null
+  exit 1
+}
 [ -z "$new" ] || sleep 3
 for id in $(others "$old"); do
   while :; do
@@ -196,12 +205,11 @@ for id in $(others "$old"); do
     *:running,*,unhealthy) fault='is unhealthy' ;;
     *) fault='has ended' ;;
     esac
-    echo "the new container $fault; the old one has not stopped"
-    echo '${SERVICE_LOG_HEAD.trim()}'
-    docker logs --tail 15 "$id" 2>&1
-    printf '%s\\n' "$new" | xargs -r docker stop | xargs -r docker rm --force >/dev/null
-    exit 1
+    give_up "$fault" "$(docker logs --tail 15 "$id" 2>&1)"
   done
+done
+[ $# = 0 ] || for id in $new; do
+  said=$(docker network connect "$@" "$id" 2>&1) || give_up 'cannot join its network' "$said"
 done
 for id in $old; do
   name=$(docker inspect -f '{{.Name}}' "$id") || exit
@@ -210,6 +218,21 @@ done
 printf '%s\\n' "$old" | xargs -r docker stop >/dev/null || exit
 printf '%s\\n' "$old" | xargs -r docker rm --force >/dev/null`,
 };
+
+/** Takes the containers of the service `$3` that have never started out of the network `$4`. */
+const WITHHOLD = {
+  name: "withhold-network",
+  text: `${ENTER_PROJECT}
+${LIST}
+ids=$(list -a --filter "label=${LABEL}.service=$1" --filter status=created) || exit
+for id in $ids; do docker network disconnect -- "$2" "$id" || exit; done`,
+};
+
+/** A network that the new containers of a service join only when they are healthy. */
+export interface LateNetwork {
+  readonly name: string;
+  readonly aliases: readonly string[];
+}
 
 const RUN = { name: "in-project", text: `${ENTER_PROJECT}\nexec docker "$@"` };
 
@@ -302,14 +325,28 @@ export function finishProgram(
   return { kind: "run", script: FINISH, command: [findFolder(spec), config.name, ...services] };
 }
 
-/** The program that removes the `old` containers of a service once the others are healthy. The lists have ids. */
+/** The program that keeps the created containers of a service from starting in a network. */
+export function withholdProgram(
+  { spec, config }: Project,
+  service: string,
+  { name }: LateNetwork,
+): ProgramOperation {
+  return { kind: "run", script: WITHHOLD, command: [findFolder(spec), config.name, service, name] };
+}
+
+/**
+ * The program that removes the `old` containers of a service once the others are healthy, and have joined the `late`
+ * network. The lists have ids.
+ */
 export function switchProgram(
   { spec, config }: Project,
   service: string,
   { old, kept }: Record<"old" | "kept", readonly string[]>,
+  late: LateNetwork | undefined,
 ): ProgramOperation {
   const mayRestart = spec.restarting.includes(service) ? "1" : "";
-  const args = [service, old.join(" "), kept.join(" "), mayRestart];
+  const joining = late ? [...late.aliases.map((it) => `--alias=${it}`), "--", late.name] : [];
+  const args = [service, old.join(" "), kept.join(" "), mayRestart, ...joining];
   return { kind: "run", script: SWITCH, command: [findFolder(spec), config.name, ...args] };
 }
 

@@ -2,14 +2,28 @@
  * Replaces the containers of a service with `deploy.update_config.order: start-first`: the new ones start beside the
  * old ones, which stop only when the new ones are healthy. Compose itself ignores that field.
  *
+ * Docker's DNS has a container's address from its start. So a label can name the network of a proxy, which the new
+ * containers then join only when they are healthy.
+ *
  * The steps follow from the containers alone, so the next plan completes or reverts an interrupted replacement.
  * @module
  */
 import type { ServiceConfig } from "../../probes/compose/config.ts";
 import type { Project, ProjectService, ServiceContainer } from "../../probes/compose/project.ts";
 import { wording } from "../steps.ts";
-import { dockerProgram, type ProjectStep, RETIRING, switchProgram, upProgram } from "./programs.ts";
+import {
+  dockerProgram,
+  type LateNetwork,
+  type ProjectStep,
+  RETIRING,
+  switchProgram,
+  upProgram,
+  withholdProgram,
+} from "./programs.ts";
 import { listAwaited } from "./services.ts";
+
+/** The label of a service whose value is the key of its `LateNetwork`. */
+const JOIN_LABEL = "gossipcheck.join-when-healthy";
 
 /** Whether the files ask for `start-first`. */
 export function wantsStartFirst({ deploy }: ServiceConfig): boolean {
@@ -28,7 +42,33 @@ export function findStartFirstObstacle(service: ServiceConfig): string | undefin
   }
   const isFixed = service.mac_address ||
     Object.values(networks).some((it) => it?.ipv4_address || it?.ipv6_address || it?.mac_address);
-  return isFixed ? "a fixed address; remove that, and reach it by its name" : undefined;
+  if (isFixed) return "a fixed address; remove that, and reach it by its name";
+  return findLabelObstacle(service);
+}
+
+function findLabelObstacle({ labels, networks = {} }: ServiceConfig): string | undefined {
+  const key = labels?.[JOIN_LABEL];
+  if (key === undefined) return undefined;
+  const keys = Object.keys(networks);
+  if (!keys.includes(key) || keys.length < 2) {
+    return `this label ${JOIN_LABEL}; it must name one of two or more networks of the service`;
+  }
+  const { aliases: _, priority = 0, ...others } = networks[key] ?? {};
+  // Older releases of Compose attach further networks by their ids, which Docker cannot undo before the start.
+  const isFirst = keys.every((it) => it === key || (networks[it]?.priority ?? 0) < priority);
+  return isFirst && Object.keys(others).length === 0
+    ? undefined
+    : `these settings for the network of ${JOIN_LABEL}; give it only aliases, and the highest priority`;
+}
+
+function findLateNetwork(
+  { config: { networks } }: Project,
+  { name, config }: ProjectService,
+): LateNetwork | undefined {
+  const key = config.labels?.[JOIN_LABEL];
+  if (key === undefined || config.networks?.[key] === undefined) return undefined;
+  const aliases = [name, ...config.networks[key]?.aliases ?? []];
+  return { name: networks?.[key]?.name ?? key, aliases };
 }
 
 /**
@@ -84,6 +124,7 @@ export function planSwitch(
   const listIds = (all: readonly ServiceContainer[], but: readonly ServiceContainer[]) =>
     all.filter((each) => !but.includes(each)).map(({ id }) => id);
   const idle = listIds(containers, serving);
+  const late = findLateNetwork(project, service);
   const scale = `--no-recreate --scale=${name}=${serving.length + replicas - kept.length}`;
   return [
     ...idle.length === 0 ? [] : [
@@ -93,10 +134,16 @@ export function planSwitch(
     ...kept.length === replicas ? [] : [
       // With `--no-deps`, some releases of Compose would give the containers another hash.
       upProgram(project, `--no-start ${scale}`, [name]),
+      ...late ? [withholdProgram(project, name, late)] : [],
       upProgram(project, `--detach --no-deps ${scale}`, [name, ...listAwaited(project, [service])]),
     ],
     {
-      ...switchProgram(project, name, { old: listIds(serving, kept), kept: listIds(kept, []) }),
+      ...switchProgram(
+        project,
+        name,
+        { old: listIds(serving, kept), kept: listIds(kept, []) },
+        late,
+      ),
       ...wording(verb, `${name} (start-first)`),
     },
   ];
