@@ -26,7 +26,7 @@ import type { SchedulePreview } from "./preview.ts";
 import { isChange, type PlanStep } from "./steps.ts";
 import { describeWatch, planWatch } from "./watch_times.ts";
 import { timeText } from "../../model/views/text/times.ts";
-import { foldLines, hideScript, splitDifference } from "./script_lines.ts";
+import { foldLines, hideScript, listDetailLines, splitDifference } from "./script_lines.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
 import {
   describeKeptVariable,
@@ -375,7 +375,7 @@ export function stepsText(steps: readonly PlanStepRecord[], options: TextOptions
         const isWhole = options.verbose || kind === "impossible" || kind === "failing";
         const shown = isWhole ? description : hideScript(description);
         const line = wrapIndented(`    ${sign} ${check}${words}: ${shown}`, options);
-        const lines = (details?.split("\n") ?? []).map((each) =>
+        const lines = (details === undefined ? [] : listDetailLines(details, options)).map((each) =>
           `        ${
             paint(printable(each), { style: LINE_STYLES[each[0] ?? ""] ?? "plain", color })
           }\n`

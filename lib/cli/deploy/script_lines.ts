@@ -40,6 +40,14 @@ export function foldLines(
   ];
 }
 
+/** The lines of a step's details. The diff that creates a long script is folded, since it has the whole script. */
+export function listDetailLines(
+  details: string,
+  options: { readonly verbose?: boolean | undefined },
+): string[] {
+  return /^@@ -1,0 .*\n\+#!/m.test(details) ? foldLines(details, options) : details.split("\n");
+}
+
 /** Splits the change of a value with several lines into one difference for each changed line. */
 export function splitDifference(difference: DifferenceRecord): DifferenceRecord[] {
   const { before, after, ...field } = difference;

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { hideScript } from "./script_lines.ts";
+import { hideScript, listDetailLines } from "./script_lines.ts";
 
 Deno.test("a step loses its script, and keeps what happens before and after it", () => {
   const script = "run its script (-v shows it)";
@@ -19,4 +19,13 @@ Deno.test("a step loses its script, and keeps what happens before and after it",
       ],
     ]
   ) assertEquals(hideScript(description), expected);
+});
+
+Deno.test("only the diff that creates a script is folded, and not with -v", () => {
+  const count = (head, verbose = false) =>
+    listDetailLines(`${head}${"\n+step".repeat(20)}`, { verbose }).length;
+  assertEquals(count("@@ -1,0 +1,21 @@\n+#!/bin/sh"), 7);
+  assertEquals(count("@@ -1,0 +1,21 @@\n+#!/bin/sh", true), 22);
+  assertEquals(count("@@ -1,0 +1,21 @@\n+listen 80"), 22);
+  assertEquals(count("@@ -1,1 +1,21 @@\n #!/bin/sh"), 22);
 });
