@@ -1,12 +1,12 @@
 /**
  * Types the README from its quick start to its alert, on a laptop and three servers of Debian 13. They have
- * Docker's packages already, and an image of busybox stands in for nginx.
+ * Docker's packages and Caddy's image already, and an image of busybox stands in for nginx.
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { exists } from "../../lib/base/deno/storage/exists.ts";
-import { dockerRoot, dockerTest, makeImage, writeFile } from "../support/hosts/docker_host.ts";
-import { cachedRoot } from "../support/hosts/debian_root.ts";
+import { dockerSshRoot, dockerTest, makeImage, writeFile } from "../support/hosts/docker_host.ts";
 import { isOutput, stepsOf, withoutWaits } from "../support/hosts/document.ts";
+import { imageFolder, importImages, MISSING_FOR_IMAGES } from "../support/hosts/server_images.ts";
 import { awaitMembers, bootHosts, WAIT } from "../support/hosts/service_hosts.ts";
 import { allowLogins } from "../support/hosts/ssh_hosts.ts";
 import { startWebhook, WEBHOOK_URL } from "../support/hosts/webhook.ts";
@@ -20,41 +20,31 @@ const [[_BUILD, KEY, ...QUICK_START], RELEASE, BAD_RELEASE, ALERT] = README
   .matchAll(/_full_test\.ts types it -->\s*(```console[^`]*```)/g).map(([, text]) => stepsOf(text));
 const [, ALERT_TEXT] = /```text\n(.*)/.exec(README);
 const [, RESOLVE] = /`(gcheck [^`]*reset-failed)`/.exec(README);
-const [, IMAGE] = /image: "(.*?)"/.exec(README);
+const IMAGE = `nginx:${/tag: "(.*?)"/.exec(README)[1]}`;
 const NAMES = ["laptop", "web-1", "web-2", "db-1"];
-
-/** The root of a Docker host, with sshd and sudo. */
-async function buildRoot() {
-  return cachedRoot(
-    "docker-ssh",
-    `set -eu
-    cp -a '${await dockerRoot()}' "$1"
-    mount -t proc proc "$1/proc"
-    mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' | grep -m 1 '/debian/$')
-    echo "deb $mirror trixie main" >"$1/etc/apt/sources.list"
-    printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin "$1/usr/sbin/policy-rc.d"
-    DEBIAN_FRONTEND=noninteractive chroot "$1" sh -euc '
-      apt-get update -qq
-      apt-get install -y -qq --no-install-recommends openssh-server sudo
-      apt-get clean
-      rm -rf /var/lib/apt/lists/* /etc/apt/sources.list /usr/sbin/policy-rc.d'`,
-  );
-}
 
 const toWords = (lines) => lines.join(" ").split(" ").filter(Boolean);
 
 dockerTest("the README ends with a signed cluster, a Compose project and an alert", async () => {
-  await using hosts = await bootHosts(NAMES, [], buildRoot, { docker: true });
+  const images = await imageFolder();
+  await using hosts = await bootHosts(NAMES, [images], dockerSshRoot, { docker: true });
   const [laptop, ...servers] = hosts.all;
   const web = servers.slice(0, 2);
   await allowLogins(hosts.all, NAMES);
-  for (const host of web) await host.sh(`systemctl start docker\n${makeImage(IMAGE)}`);
+  for (const host of web) {
+    await host.sh(
+      `systemctl start docker\n${makeImage(IMAGE)}${importImages(images, ["caddy:2.11"])}`,
+    );
+  }
   for (const host of servers) await startWebhook(host);
   await laptop.sh(`mkdir /clone; cd /clone; ln -s ${PROJECT}scripts ${PROJECT}examples .
     scripts/install-ssh.sh laptop`);
   for (const { name, content } of FILES) {
-    await laptop.sh(writeFile(`/clone/${name}`, content.replace(/https:[^"]+/, WEBHOOK_URL)));
+    await laptop.sh(
+      writeFile(`/root/fleet/${name}`, content.replace(/https:\/[^"]+/, WEBHOOK_URL)),
+    );
   }
+  let directory = "/clone";
 
   /** Types commands on a terminal. The README leaves out the output of some. */
   const typeBlock = async (block) => {
@@ -62,7 +52,7 @@ dockerTest("the README ends with a signed cluster, a Compose project and an aler
       await using session = new TerminalSession(laptop.inside({
         program: "sh",
         args: ["-c", `${KEY.command}; ${command}`],
-        directory: "/clone",
+        directory,
         environment: { TERM: "xterm", LANG: "C.UTF-8" },
       }));
       const { code, screen } = await session.ended(6 * WAIT.timeoutMs);
@@ -70,6 +60,7 @@ dockerTest("the README ends with a signed cluster, a Compose project and an aler
       assertEquals(code, output.includes("Deploy failed.") ? 1 : 0, shown);
       const actual = toWords(withoutWaits(screen.split("\n")));
       assertEquals(output.length === 0 || isOutput(actual, toWords(output)), true, shown);
+      if (command.endsWith("cd ~/fleet")) directory = "/root/fleet";
     }
   };
   const listStarts = () =>
@@ -87,11 +78,11 @@ dockerTest("the README ends with a signed cluster, a Compose project and an aler
   await typeBlock([QUICK_START.at(-2), ...RELEASE]);
   const before = await listStarts();
   await typeBlock(BAD_RELEASE);
-  for (const host of web) assertEquals(await host.sh("curl -fsS localhost:8080"), IMAGE);
-  assertEquals((await listStarts()).filter((start) => before.includes(start)).length, 1);
+  for (const host of web) assertEquals(await host.sh("curl -fsS localhost"), IMAGE);
+  assertEquals(await listStarts(), before);
 
   await typeBlock(ALERT);
   await awaitMessage(ALERT_TEXT.replace("…", ""));
   await typeBlock([{ command: RESOLVE }]);
   await awaitMessage("[RESOLVED] monitoring/units");
-}, exists(`${PROJECT}dist/servers`) ? undefined : "deno task build");
+}, MISSING_FOR_IMAGES ?? (exists(`${PROJECT}dist/servers`) ? undefined : "deno task build"));

@@ -1,4 +1,4 @@
-/** Types the guide to Compose, and tries its two example roles. */
+/** Types the guide to Compose of 0.14.0, and tries its two example roles. */
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { isOutput } from "../../support/hosts/document.ts";
 import { dockerTest, makeImage, REGISTRY } from "../../support/hosts/docker_host.ts";
@@ -15,7 +15,7 @@ import {
 
 const WAIT = { timeoutMs: 120_000, intervalMs: 1_000 };
 
-dockerTest("the guide to Compose", async (test) => {
+dockerTest("the guide to Compose of 0.14.0 still works", async (test) => {
   await using host = await bootShopServer();
   const type = async (command) => (await typeCommand(host, command)).stdout;
   await pushRelease(host, "1.0");

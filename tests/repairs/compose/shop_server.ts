@@ -1,6 +1,6 @@
 /**
- * The server of the guide to Compose, with a real Caddy and a private registry. Images of busybox stand in for the
- * database and the application.
+ * The server of the guide to Compose of 0.14.0, whose project has its own proxy. It has a real Caddy and a private
+ * registry. Images of busybox stand in for the database and the application.
  * @module
  */
 import type { Container } from "../../support/hosts/container.ts";
@@ -16,6 +16,7 @@ import {
 } from "../../support/hosts/docker_host.ts";
 import { type CommandResult, runCommand } from "../../support/process.ts";
 import { PROJECT } from "../../support/programs.ts";
+import { sourcesOf } from "../../upgrade/programs.ts";
 
 const CADDY = (await runCommand({ program: "sh", args: ["-c", "command -v caddy"] })).stdout.trim();
 
@@ -26,7 +27,7 @@ export const PASSWORD = "a$b#c d\"e\\f'g`h";
 
 /** The steps of the guide, with the registry of this server. */
 export const GUIDE = stepsOf(
-  Deno.readTextFileSync(`${PROJECT}docs/guide/compose.md`)
+  Deno.readTextFileSync(`${(await sourcesOf("0.14.0")).directory}/docs/guide/compose.md`)
     .replaceAll("registry.example.com", REGISTRY),
 );
 
@@ -41,7 +42,7 @@ const MAKE_PROXY = `
   install -d /etc/ssl/certs
   cat $root/data/caddy/pki/authorities/local/root.crt >>/etc/ssl/certs/ca-certificates.crt
   tar c -C $root . | docker import -c 'ENV XDG_DATA_HOME=/data' -c 'CMD ["/bin/sh", "-c", \\
-    "cat /options /etc/caddy/Caddyfile >/Caddyfile; exec ${CADDY} run --config /Caddyfile"]' - caddy:2.11
+    "cat /options /etc/caddy/Caddyfile >/Caddyfile; exec ${CADDY} run --config /Caddyfile"]' - caddy:2.10
   echo '127.0.0.1 shop.example.com' >>/etc/hosts`;
 
 /** Boots the server. `/site` has the example roles, and the files of the secrets. */

@@ -37,6 +37,27 @@ export function dockerRoot(): Promise<string> {
   return cachedRoot("docker", BUILD);
 }
 
+/** A script that copies the root of a Docker host to `$1`, and installs packages there. */
+export async function extendDockerRoot(packages: string): Promise<string> {
+  return `set -eu
+    cp -a '${await dockerRoot()}' "$1"
+    mount -t proc proc "$1/proc"
+    mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' | grep -m 1 '/debian/$')
+    echo "deb $mirror trixie main" >"$1/etc/apt/sources.list"
+    printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin "$1/usr/sbin/policy-rc.d"
+    DEBIAN_FRONTEND=noninteractive LC_ALL=C chroot "$1" sh -euc '
+      apt-get update -qq
+      apt-get install -y -qq --no-install-recommends ${packages}
+      apt-get clean
+      rm -rf /var/lib/apt/lists/* /etc/apt/sources.list /usr/sbin/policy-rc.d'
+  `;
+}
+
+/** The path of the root of a Docker host with sshd, sudo and rclone. */
+export async function dockerSshRoot(): Promise<string> {
+  return cachedRoot("docker-ssh", await extendDockerRoot("openssh-server sudo rclone"));
+}
+
 /** What is missing to start a Docker host here; `undefined` if nothing is. */
 export const MISSING_FOR_DOCKER: string | undefined = await missingForContainer();
 
@@ -52,11 +73,13 @@ export function dockerTest(
 }
 
 /** Quotes a word for the shell. */
-const quote = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`;
+export function quoteWord(word: string): string {
+  return `'${word.replaceAll("'", `'\\''`)}'`;
+}
 
 /** Shell commands that write a file, and create its folder. */
 export function writeFile(path: string, content: string): string {
-  return `printf %s ${quote(content)} | install -D -m 644 /dev/stdin ${quote(path)}\n`;
+  return `printf %s ${quoteWord(content)} | install -D -m 644 /dev/stdin ${quoteWord(path)}\n`;
 }
 
 /** Shell commands that put the programs under test into the PATH. */
@@ -69,8 +92,8 @@ function installPrograms(): string {
     ];
     const path = `/usr/local/bin/${name}`;
     // The executable goes by the name that it is called as.
-    if (words.length === 1) return `ln -s ${quote(program)} ${path}\n`;
-    const script = `#!/bin/sh\nexec ${words.map(quote).join(" ")} "$@"\n`;
+    if (words.length === 1) return `ln -s ${quoteWord(program)} ${path}\n`;
+    const script = `#!/bin/sh\nexec ${words.map(quoteWord).join(" ")} "$@"\n`;
     return `${writeFile(path, script)}chmod +x ${path}\n`;
   }).join("");
 }
@@ -151,7 +174,7 @@ export function makeImage(name: string, { page = name, before = "" }: ImageOptio
     ${writeFile("/var/tmp/image/www/index.html", `${page}\n`)}
     ${writeFile("/var/tmp/image/start", start)}
     tar c -C /var/tmp/image . |
-      docker import -c 'CMD ["/bin/sh", "/start"]' - ${quote(name)} >/dev/null
+      docker import -c 'CMD ["/bin/sh", "/start"]' - ${quoteWord(name)} >/dev/null
   `;
 }
 
@@ -172,10 +195,10 @@ export async function startRegistry(host: Container, users?: string): Promise<vo
 /** Shell commands that make an image, whose name begins with `REGISTRY`, in that registry only. */
 export function publishImage(name: string, options: ImageOptions = {}): string {
   return `
-    before=$(docker images -q --no-trunc ${quote(name)})
+    before=$(docker images -q --no-trunc ${quoteWord(name)})
     ${makeImage(name, options)}
-    docker push -q ${quote(name)} >/dev/null
-    docker rmi ${quote(name)} >/dev/null
-    [ -z "$before" ] || docker tag "$before" ${quote(name)}
+    docker push -q ${quoteWord(name)} >/dev/null
+    docker rmi ${quoteWord(name)} >/dev/null
+    [ -z "$before" ] || docker tag "$before" ${quoteWord(name)}
   `;
 }

@@ -66,12 +66,13 @@ export async function bootHosts<const Names extends readonly string[]>(
 /** A process with a network namespace of its own. */
 type Place = Pick<Container, "pid">;
 
-/** Gives a host a link to each of the others; the kernel may have no bridges. */
-export async function connect(all: readonly Place[], host: Place): Promise<void> {
+/** Gives a host a link to each of the others; the kernel may have no bridges. A host that is gone leaves a gap. */
+export async function connect(all: readonly (Place | undefined)[], host: Place): Promise<void> {
   const ip = ({ pid }: Place, command: string) =>
     mustRun({ program: "nsenter", args: ["-n", "-t", pid, "ip", ...command.split(" ")] });
   const address = (each: Place) => `192.0.2.${all.indexOf(each) + 1}`;
-  for (const other of all.filter((each) => each !== host)) {
+  for (const other of all) {
+    if (other === undefined || other === host) continue;
     // The link from before a reboot may still exist.
     await ip(other, `route flush ${address(host)}`);
     await ip(host, `link add to${other.pid} type veth peer name to${host.pid} netns ${other.pid}`);
