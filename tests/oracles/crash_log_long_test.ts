@@ -47,7 +47,7 @@ END`);
       await assertExplained({ conf, runs: { ...runs, restart_after: "conf" } }, words);
     }
     await container.sh("systemctl stop app; echo dies >/etc/app");
-    await assertExplained({ runs }, "Job for app.service failed");
+    await assertExplained({ runs }, '"code": 1');
   },
   { boot: true },
 );

@@ -84,11 +84,9 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
   page.on("pageerror", (error) => errors.push(String(error)));
   page.on("console", (line) => /Security Policy/.test(line.text()) && errors.push(line.text()));
 
-  let peakMs = 0;
   await t.step("a peak of one run is read with the pointer, a finger and the keys", async () => {
     await until(async () => assertEquals((await readLines("shop")).length, 2));
     await printOnce("OK | <marquee>=187.125ms;200;300");
-    peakMs = Date.now();
     await printOnce("OK without a value");
     const segments = await until(async () => {
       const { segments } = (await readLines("shop"))[1];
@@ -179,6 +177,7 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     },
   );
 
+  let deployedMs;
   await t.step("a deploy is one card below the failures, with its stages to come", async () => {
     const missing = cluster.writeChecks("disk.json", {
       gone: { type: "file_exists", path: "/gone" },
@@ -205,6 +204,7 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
       Deno.writeTextFileSync(gate, "");
     }
     assertEquals((await deployed).code, 0);
+    deployedMs = Date.now();
     await page.locator(".card", { hasText: "Deployment: " }).locator(".card-head .badge.pass")
       .waitFor();
   });
@@ -225,8 +225,8 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
   });
 
   await t.step("a member that does not answer is named, and delays only the details", async () => {
-    // A crash may lose the last minute.
-    await pause(peakMs + 60_000 - Date.now());
+    // A crash may lose the last minute, and so the peak and the mark of the deploy.
+    await pause(deployedMs + 60_000 - Date.now());
     await cluster.node(1).kill();
     await page.route(/\/status\?schedule=/, () => {});
     await page.goto(`${origin}#/check/base/shop`);
