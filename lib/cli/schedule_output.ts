@@ -269,7 +269,8 @@ function failuresText(all: readonly StageFailureRecord[], options: TextOptions):
 
 /** The record of a change. */
 export function changeRecord(change: ScheduleChange): ScheduleChangeRecord {
-  const { receipts, dryRun, runsOn: _names, restores: _version, ...fields } = change;
+  const { receipts, dryRun, runsOn: _names, restores: _version, isUnsure: _isUnsure, ...fields } =
+    change;
   return {
     ...fields,
     dry_run: dryRun,

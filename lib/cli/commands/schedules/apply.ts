@@ -140,14 +140,16 @@ async function sendSteps(
   for (const step of steps) {
     const { name, plan } = step;
     await printHeading(context, step);
-    await step.recordOrigin?.();
-    const change = confirmed.get(name) ??
-      await writePlan(plan, signer).catch((error) => {
-        if (!(error instanceof Interrupted)) throw error;
-        const pending = error.message ||
-          `${name} may have been changed; repeat the command to continue`;
-        throw new Interrupted(`interrupted; ${describeChanged(changes)}; ${pending}`);
-      });
+    const write = async () => {
+      await step.recordOrigin?.();
+      return confirmed.get(name) ?? await writePlan(plan, signer);
+    };
+    const change = await write().catch((error) => {
+      if (!(error instanceof Interrupted)) throw error;
+      const pending = error.message ||
+        `${name} may have been changed; repeat the command to continue`;
+      throw new Interrupted(`interrupted; ${describeChanged(changes)}; ${pending}`);
+    });
     changes.push(change);
     const shown = context.terminal && context.settings.showsFiles
       ? withoutContents(change, plan)

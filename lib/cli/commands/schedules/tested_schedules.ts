@@ -6,13 +6,18 @@
 import { quoteWord } from "../../../base/quote.ts";
 import { type Deployment, shortenId } from "../../../operations/deployments/record.ts";
 import type { ContextWith } from "../context.ts";
-import { apiOf } from "../daemon_replies.ts";
+import { apiOf, Forbidden } from "../daemon_replies.ts";
 import type { Plan } from "./schedule_plan.ts";
 
 /** The deployments that have a client, and are neither committed nor aborted. A dry run writes nothing, and does not ask. */
 export async function readRunning(context: ContextWith<"dryRun">): Promise<Deployment[]> {
   if (context.settings.dryRun) return [];
-  const replies = await apiOf(context).replies({ type: "open_deployments", all: false });
+  const replies = await apiOf(context).replies({ type: "open_deployments", all: false })
+    .catch((error) => {
+      // Such a token may not write either, and gets that refusal.
+      if (error instanceof Forbidden) return [];
+      throw error;
+    });
   return replies.flatMap((it) =>
     it.type === "deployment" && it.view.isLive ? it.view.deployment : []
   )

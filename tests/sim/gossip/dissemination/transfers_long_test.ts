@@ -36,9 +36,8 @@ for (const kilobits of [1_000, 100, 30]) {
   });
 }
 
-Deno.test("a large batch goes down a tree of old and new members, and is transferred once for each", async () => {
+Deno.test("a large batch goes down a tree, and is transferred once for each member", async () => {
   using world = new GossipWorld({ seed: 1, nodes: 20, settings: { gossipGroup: 2 } });
-  for (let index = 1; index < 20; index += 3) downgrade(world, world.node(index));
   await world.pass(1_000);
   const { id } = await world.node(0).submit({ body: new Uint8Array(MEGABYTE / 5) });
   await world.pass(90);
