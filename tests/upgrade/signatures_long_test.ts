@@ -128,7 +128,8 @@ testLastRelease(
     assertEquals(Deno.statSync(fleet.path("keys-a")).mode & 0o777, 0o644);
     const limited = ci.replace(" ", ' target="role=web" ');
     await trust(alice + limited, 0, CURRENT);
-    await trust(alice + bea + cy + ci, 1, release);
+    await trust(alice + bea + cy + ci, 2, release);
+    await trust(alice + cy + limited, 0, release);
     const names = (name) => Deno.readTextFileSync(fleet.path(`keys-${name}`)).split("\n").sort();
     for (const name of NAMES) assertEquals(names(name), (alice + cy + limited).split("\n").sort());
     await trust(alice + cy, 0, CURRENT);
