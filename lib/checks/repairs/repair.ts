@@ -98,6 +98,8 @@ export interface RepairPlan {
   readonly operations: readonly Operation[];
   /** The leading operations that revoke access. They run even if the others lack a prerequisite. */
   readonly revoking?: readonly Operation[];
+  /** Runs if the operations time out. It stops work that outlives their processes, such as a container. */
+  readonly afterTimeout?: ProgramOperation | undefined;
   /** Set if the package index must be refreshed, and the plan then made again. */
   readonly needsNewLists?: boolean;
   /** Present if the package index lacks a package. `refusal` is set if a refresh is unlikely to help. */

@@ -72,6 +72,46 @@ export const ONE_SHOT_TRIALS: typeof MAIN_ONE_SHOT_TRIALS = {
     assertEquals([await readLog(project), await project.page()], ["begin cut", "one"]);
   },
 
+  async "a repair of unmanaged files stops its own migration at the timeout, and no other"(
+    project,
+  ) {
+    const fields = { repair: true, action_timeout: "20s", timeout: "20s" };
+    await project.write(shop("shop:1"));
+    await project.compose("up -d");
+    await project.write(shop("shop:2", { migration: GATED }));
+    await project.expect(/^fail/, fields);
+    assertEquals([await readLog(project), await project.page()], ["begin cut", "one"]);
+    await project.expect(/^fail: .*migrate ended with exit 143/, fields);
+
+    // After two restarts, it no longer counts as starting, so the repair runs.
+    const file = shop("shop:2", {
+      migration: `[ $$(wc -l </runs/count) -gt 4 ] || exit 1; ${GATED}`,
+    });
+    file.services.migrate.restart = "on-failure";
+    await project.write(file);
+    await project.compose("up -d migrate");
+    await eventually(async () => assertEquals(await readLog(project), "begin cut begin"), WAIT);
+    assertMatch(await project.expect(/^fail/, { ...fields, action_timeout: "3s" }), /timed.out/);
+    assertEquals(await readLog(project), "begin cut begin");
+  },
+
+  async "the rollback after a crash of the daemon names the failure of the old migration"(project) {
+    const { host } = project;
+    await project.release(versioned(1));
+    const file = versioned(2);
+    file.services.web.healthcheck = { test: ["CMD", "false"], start_period: "1h" };
+    const sent = project.release(file);
+    await eventually(async () => assertEquals(await project.page(), "two"), WAIT);
+    await host.sh("systemctl kill -s KILL member");
+    await sent.catch(() => {});
+    await host.sh("systemctl restart member");
+    const named = /went down before it was verified; .*without migrate, which ended with exit 5/;
+    const results =
+      "gcheck results | grep -oE '^[0-9A-Z]{4,}' | xargs -n 1 gcheck -output jsonl results";
+    await eventually(async () => assertMatch((await tryShell(host, results)).stdout, named), WAIT);
+    assertEquals(await project.page(), "one");
+  },
+
   async "a new migration outlasts a crash of the daemon"(project) {
     const { host } = project;
     const { services: { db, web }, volumes } = shop("shop:1", { web: { depends_on: ["db"] } });

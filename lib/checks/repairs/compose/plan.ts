@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - No step pulls, builds, stops or replaces what the words of the plan do not name. None pulls a tag that is present.
- * - A one-shot service that runs is awaited before any container changes. Only a rollback stops it, at its timeout.
+ * - A one-shot service that runs is awaited before any container changes. It is stopped only at its timeout.
  * @module
  */
 import { listOneShots, nameImage } from "../../probes/compose/config.ts";
@@ -18,7 +18,7 @@ import {
 } from "../../probes/compose/project.ts";
 import { wording } from "../steps.ts";
 import { planDrift } from "./drift.ts";
-import { dockerProgram, outlastProgram, type ProjectStep } from "./programs.ts";
+import { abortProgram, dockerProgram, outlastProgram, type ProjectStep } from "./programs.ts";
 import { findForeignContainer } from "./risks.ts";
 import {
   forServices,
@@ -168,6 +168,20 @@ function planWait(project: Project, { oneShots = [], timeoutMs }: RollbackFacts)
     words: `wait for ${names}`,
     done: `waited for ${names}`,
   }];
+}
+
+/**
+ * Plans the stop of the one-shot services that these steps start, for a repair without a rollback that times out. One
+ * that already runs is spared: somebody may have started it by hand, because it needs more time.
+ */
+export function planAbort(
+  project: Project,
+  steps: readonly ProjectStep[],
+): ProjectStep | undefined {
+  const names = listOneShots(project.config);
+  if (names.length === 0 || !steps.some(({ runsOneShots }) => runsOneShots)) return undefined;
+  const running = pick(project, names).flatMap(({ containers }) => containers.filter(isAtWork));
+  return abortProgram(project, names, running.map(({ id }) => id));
 }
 
 /** Compose runs `pre_start` before any start of its own, unless a container of the service runs. */

@@ -171,6 +171,20 @@ while docker inspect -f '{{.State.Running}}' "$@" 2>/dev/null | grep -qx true; d
 done`,
 };
 
+/** Stops the containers of the services `$4` and following, apart from those in `$3`. */
+const ABORT = {
+  name: "stop-one-shots",
+  text: `${ENTER_PROJECT}
+${LIST}
+spared=$1
+shift
+for service; do
+  for id in $(list --no-trunc --filter "label=${LABEL}.service=$service"); do
+    case " $spared " in *" $id "*) ;; *) echo "$id" ;; esac
+  done
+done | xargs -r docker stop`,
+};
+
 /**
  * Waits until the containers of the service `$3` are healthy, apart from the old ones `$4`, and then stops and removes
  * those. Without a health check, they must run for three seconds. If one fails, the new ones are removed instead,
@@ -323,6 +337,16 @@ export function finishProgram(
   services: readonly string[],
 ): ProgramOperation {
   return { kind: "run", script: FINISH, command: [findFolder(spec), config.name, ...services] };
+}
+
+/** The program that stops one-shot services, apart from the containers with the `spared` ids. */
+export function abortProgram(
+  { spec, config }: Project,
+  services: readonly string[],
+  spared: readonly string[],
+): ProgramOperation {
+  const command = [findFolder(spec), config.name, spared.join(" "), ...services];
+  return { kind: "run", script: ABORT, command };
 }
 
 /** The program that keeps the created containers of a service from starting in a network. */

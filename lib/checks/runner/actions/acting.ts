@@ -9,8 +9,8 @@ import { messageOf, refusedAction, withShortReason } from "../../outcomes.ts";
 import { withDependencies } from "../../packages/transaction.ts";
 import type { Probe } from "../../probe.ts";
 import { detachCall, planCall, type RepairCall, runCall, runOrder } from "../../repairs/calls.ts";
-import { describeCall } from "../../repairs/plan_text.ts";
-import { findSharedCall, type RepairPlan } from "../../repairs/repair.ts";
+import { describeCall, programShell } from "../../repairs/plan_text.ts";
+import { findSharedCall, type ProgramOperation, type RepairPlan } from "../../repairs/repair.ts";
 import {
   actionText,
   findRepair,
@@ -54,6 +54,7 @@ export const INTERRUPTED: ActionResult = {
 const WITHOUT_OUTPUT =
   "echo 'the output of a detached action with a secret is not kept'; exec >/dev/null 2>&1 8>&1; ";
 const SWEEP_TIMEOUT_MS = 600_000;
+const CLEAN_UP_TIMEOUT_MS = 15_000;
 
 /** A failed result, and the plan of its repair if the check has a built-in repair. */
 export interface Intent {
@@ -168,6 +169,9 @@ export async function runDetachedCommand(
 export function auditStart({ run, check, revealed }: Task, plan: RepairPlan | undefined): void {
   const operations = findRepair(check)?.lines ? [] : plan?.operations ?? [];
   const calls = operations.map((operation) => revealed.output(describeCall(operation)));
+  if (plan?.afterTimeout) {
+    calls.push(`after a timeout: ${revealed.output(describeCall(plan.afterTimeout))}`);
+  }
   const command = [actionText(check), ...calls].join("\n");
   run.audit?.before({ event: "action_started", check: check.name, command });
 }
@@ -261,9 +265,20 @@ async function runAttached(
   const result: OrderResult = shared && !hasSucceeded(shared)
     ? shared
     : await run(makeCall(task, plan, { hasRun: shared !== undefined }));
+  if (result.end.type === "timed_out" && plan?.afterTimeout) await cleanUp(task, plan.afterTimeout);
   if (followingAction(check) === undefined) task.written = result.answer?.written;
   const output = (result === shared ? "" : shared?.output ?? "") + result.output;
   return { ...result, output, durationMs: Math.round(clock.nowMs() - startMs) };
+}
+
+/** Runs the `afterTimeout` of a plan. Its failure shows in the next run of the check. */
+async function cleanUp({ pipeline: { host } }: Task, program: ProgramOperation): Promise<void> {
+  await host.runShell(programShell(program), {
+    id: crypto.randomUUID(),
+    timeoutMs: CLEAN_UP_TIMEOUT_MS,
+    environment: {},
+    outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+  });
 }
 
 /** Returns the redacted output of `validate` if it has refused the file. */

@@ -37,6 +37,7 @@ export async function decideInterrupted(
   if (isSettled(await probeOnly(task)) && !findUnfinished(task)) {
     return { ...asRepaired(found), action };
   }
-  const reason = `the change was undone: ${CRASH}`;
+  const causes = [CRASH, ...own.flatMap(({ notes }) => notes ?? [])];
+  const reason = `the change was undone: ${causes.join("; ")}`;
   return { ...withCause(found, { reason }), action, isUndone: true };
 }

@@ -10,7 +10,7 @@ import type { NameClash } from "../../probes/compose/name_clash.ts";
 import { findFolder, listVariableFiles, type ProjectSpec } from "../../probes/compose/spec.ts";
 import { needsWholeUp, type Project, type UnreadProject } from "../../probes/compose/project.ts";
 import { describeIgnoredPull } from "../../probes/compose/pull_policy.ts";
-import { planProject, planStop } from "../../repairs/compose/plan.ts";
+import { planAbort, planProject, planStop } from "../../repairs/compose/plan.ts";
 import { awaitProgram, formatValidation } from "../../repairs/compose/programs.ts";
 import { describeRisks } from "../../repairs/compose/risks.ts";
 import { type RepairPlan, type RepairTraits } from "../../repairs/repair.ts";
@@ -96,7 +96,11 @@ export function planRepair({ project, clash }: SeenProject): RepairPlan {
     const containers = project.services.flatMap((service) => service.containers);
     const risks = needsWholeUp(project) ? describeRisks(project.config, containers).trim() : "";
     const operations = [...preparations, ...changes, awaitProgram(project, SETTLE_SECONDS)];
-    return { operations, ...risks && { details: risks } };
+    return {
+      operations,
+      afterTimeout: planAbort(project, changes),
+      ...risks && { details: risks },
+    };
   }
   if (failed === undefined) return { operations: [] };
   const whyIdle = `the one-shot service ${failed.name} runs again only when the files change; ` +
