@@ -27,15 +27,20 @@ const [_BUILD, _KEY, INIT, _JOIN, _JOIN_DB, CONNECT] =
   readme("Quick start: three members").commands;
 /** The rest of this section monitors the load and the clock of the machine that runs the test. */
 const RECEIVER = readme("An alert").commands.slice(0, 3);
+const FIRST_RELEASE = readme("A release, and a bad one");
 const CI_JOB = team("Give CI a key").commands.at(-1);
 const LAST = RELEASES.at(-1).version;
 
 const TEST = /^\[TEST\]/;
-const DEPLOYED = /deploy.* complete/i;
-const FAILED = /deploy.* failed/i;
+const DEPLOYED = /^\[DEPLOY\] the cluster has finished deploying.* is deployed/;
+const FAILED = /^\[DEPLOY\] Deploy of fleet.yaml failed.*rolled back/;
 
 const asCi = (line) => line.replace("gcheck ", CI_JOB.command.replace(/deploy .*/, ""));
 const asBo = (line) => `export HOME=/bo; ${line}`;
+const onOneServer = ({ command, output }) => ({
+  command,
+  output: output.filter((it) => !/web-2/.test(it)),
+});
 const withoutQuestion = ({ command, output }) =>
   output.some((it) => it.includes("[y/N]"))
     ? { command: `${command} -yes`, output: [] }
@@ -88,22 +93,28 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
   let savedOrders: number[];
 
   return {
-    async [`the README, on one server of ${LAST}`]() {
+    async [`one server of ${LAST}, with a receiver`]() {
       const web = await company.addServer("web-1");
       await web.sh(`systemctl start docker; ${makeImage("nginx:1.28")}
         systemctl stop docker.socket docker.service`);
       await company.typeAll([INIT], (line) => `${lastRelease}/${line}`);
       await company.typeAll([CONNECT]);
-      const section = readme("A release, and a bad one");
-      await company.write(section);
-      const [copy, ...deploys] = section.commands;
-      await company.typeAll([
-        copy,
-        ...deploys.map((it) => ({ ...it, output: ["…", it.output.at(-1)] })),
-      ]);
-      assertEquals(await web.sh("curl -fsS localhost"), "nginx:1.28");
       await typeSection({ ...readme("An alert"), commands: RECEIVER });
       return { messages: [TEST] };
+    },
+
+    async "the README's release"() {
+      await typeSection({
+        ...FIRST_RELEASE,
+        commands: FIRST_RELEASE.commands.slice(0, -1).map(onOneServer),
+      });
+      return { messages: [DEPLOYED] };
+    },
+
+    async "the README's bad release"() {
+      await company.typeAll([onOneServer(FIRST_RELEASE.commands.at(-1))]);
+      assertEquals(await company.host("web-1").sh("curl -fsS localhost"), "nginx:1.28");
+      return { messages: [FAILED] };
     },
 
     async "the first application"() {
@@ -226,11 +237,11 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
 
     async "a backup that cannot be copied"() {
       const run = databases("Back up each night").commands.at(-1).command;
-      await laptop.sh("mv /store/backups /store/kept; touch /store/backups");
+      await company.host("web-1").sh("mv ~/.rclone.conf ~/kept");
       await company.type(run);
       await awaitMessage(/backups are copied/);
       await company.type("gcheck status", 1);
-      await laptop.sh("rm /store/backups; mv /store/kept /store/backups");
+      await company.host("web-1").sh("mv ~/kept ~/.rclone.conf");
       await company.type(run);
       return { messages: [/^\[CRITICAL\] backups\/backups are copied/, /^\[RESOLVED\] backups/] };
     },
