@@ -106,8 +106,10 @@ function warnOfActions(
 ): void {
   const changed = new Set(diffDefinitions(from, to).map(({ check }) => check));
   const affected = findWaiting(from.checks, changed.values().filter((it) => it !== undefined));
+  // The action after a built-in repair runs only if that check's own subject has changed.
   const acting = from.checks.filter((it) =>
-    (changed.has(it.name) || affected.has(it.name)) && shownAction(it) !== undefined
+    (changed.has(it.name) || (affected.has(it.name) && it.fields.repair !== true)) &&
+    shownAction(it) !== undefined
   );
   if (acting.length === 0) return;
   const restored = new Set(
