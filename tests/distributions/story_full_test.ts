@@ -39,7 +39,7 @@ const asCi = (line) => line.replace("gcheck ", CI_JOB.command.replace(/deploy .*
 const asBo = (line) => `export HOME=/bo; ${line}`;
 const onOneServer = ({ command, output }) => ({
   command,
-  output: output.filter((it) => !/web-2/.test(it)),
+  output: output.filter((it) => !/web-2|watching/.test(it)),
 });
 const withoutQuestion = ({ command, output }) =>
   output.some((it) => it.includes("[y/N]"))
@@ -78,14 +78,16 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
   };
   const awaitMessage = (pattern) =>
     eventually(async () => assertMatch((await witness.listMessages()).join("\n"), pattern), RUNS);
-  const openTerminal = (command) =>
-    new TerminalSession(
-      laptop.inside({
-        program: "sh",
-        args: ["-c", `exec ${command}`],
-        environment: { TERM: "xterm" },
-      }),
-    );
+  const openTerminal = (command) => {
+    const inside = {
+      program: "sh",
+      args: ["-c", `exec ${command}`],
+      environment: { TERM: "xterm" },
+    };
+    const { program, args } = laptop.inside(inside);
+    // Control-C would end nsenter, and with it the terminal.
+    return new TerminalSession({ program: "env", args: ["--ignore-signal=INT", program, ...args] });
+  };
   const [RELEASE] = compose("Release from CI").commands;
   const release = (tag, output = RELEASE.output) =>
     company.typeAll([{ command: RELEASE.command.replace("1.1", tag), output }], asCi);
@@ -93,22 +95,18 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
   let savedOrders: number[];
 
   return {
-    async [`one server of ${LAST}, with a receiver`]() {
+    async [`the README, on one server of ${LAST}`]() {
       const web = await company.addServer("web-1");
       await web.sh(`systemctl start docker; ${makeImage("nginx:1.28")}
         systemctl stop docker.socket docker.service`);
       await company.typeAll([INIT], (line) => `${lastRelease}/${line}`);
       await company.typeAll([CONNECT]);
       await typeSection({ ...readme("An alert"), commands: RECEIVER });
-      return { messages: [TEST] };
-    },
-
-    async "the README's release"() {
       await typeSection({
         ...FIRST_RELEASE,
         commands: FIRST_RELEASE.commands.slice(0, -1).map(onOneServer),
       });
-      return { messages: [DEPLOYED] };
+      return { messages: [TEST, DEPLOYED] };
     },
 
     async "the README's bad release"() {
@@ -144,7 +142,7 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       await company.push("blog:7");
       await company.type("mkdir blog; sed s,/shop:,/blog:, shop/compose.yaml >blog/compose.yaml");
       await typeSection(compose("A second application"));
-      return { pages: { blog: "blog 7", staging: "shop 1.0" }, messages: [DEPLOYED] };
+      return { pages: { blog: "blog 7", staging: "shop 1.1" }, messages: [DEPLOYED] };
     },
 
     async "a colleague's change"() {
@@ -169,8 +167,11 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
     },
 
     async "a rollback"() {
-      await company.typeAll([ROLLBACK]);
-      return { pages: { shop: "shop 1.1" }, messages: [/roll/i] };
+      assertNotMatch(await company.type(ROLLBACK.command), /warning/);
+      return {
+        pages: { shop: "shop 1.1" },
+        messages: [/^\[DEPLOY\].*rollback shop.* is deployed/],
+      };
     },
 
     async "a release that opens its port and never gets healthy"() {
@@ -202,7 +203,7 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       await eventually(() => company.host("web-1").sh("! pgrep -f '[l]ogs -f'"), RUNS);
 
       await using terminal = openTerminal(shell.command);
-      await terminal.waitFor(/# $/m);
+      await terminal.waitFor(/\/ # /);
       await terminal.type('echo "$RELEASE"; exit\n');
       assertMatch((await terminal.ended()).screen, /^shop 1\.1/m);
       return {};
@@ -220,7 +221,7 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       await company.host("web-1").sh(
         "test -e /var/lib/docker/volumes/staging_data/_data/PG_VERSION",
       );
-      return { messages: [DEPLOYED, /has no site|no site/, /no containers/] };
+      return { messages: [DEPLOYED, /^\[REPAIR\] proxy\/removed applications/] };
     },
 
     async "a backup"() {
@@ -254,7 +255,7 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
         assertEquals(await company.host("web-1").sh(read), password);
         assertMatch(await company.host("web-1").sh("docker ps -q -f name=shop-web"), /^\w+$/);
       }, RUNS);
-      return { mayLose: ["shop"], messages: [/shop/] };
+      return { mayLose: ["shop"], messages: [/^\[REPAIR\] shop\/shop has its variables/] };
     },
 
     async "two more servers"() {
@@ -262,7 +263,7 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       const { commands, files, schedules } = databases("Move a database to its own server");
       await company.write({ files: files.slice(0, 1), schedules });
       await company.typeAll([...commands.slice(0, -3), ...RECEIVER, commands.at(-3)]);
-      return { messages: [TEST, DEPLOYED] };
+      return { messages: [/^\[REPAIR\] rclone\/.* on db-1, ops-1/, TEST, DEPLOYED] };
     },
 
     async "the database moves"() {
