@@ -55,13 +55,22 @@ include:
   filetype: directory
   repair: true
 
+# On a new server, the schedule of the proxy may still be at work.
+"the proxy has a network for {{item}}":
+  for: "{{vars.hosts}}"
+  type: command
+  command: docker network inspect shared-proxy >/dev/null || exit 1
+  action: |
+    echo 'waiting for the role proxy.yaml' >&2
+    until docker network inspect shared-proxy >/dev/null 2>&1; do sleep 2; done
+
 "{{vars.name}} has its defaults": &file
   type: file_equals
   path: /srv/{{vars.name}}/app-defaults.yaml
   template: templates/app/defaults
   mode: "0644"
   repair: true
-  depends_on: "{{vars.name}} has a folder"
+  depends_on: ["{{vars.name}} has a folder", "the proxy has a network for *"]
 
 "{{vars.name}} has its variables":
   <<: *file

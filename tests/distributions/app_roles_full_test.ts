@@ -53,7 +53,10 @@ dockerTest("the roles for applications", async (test) => {
       await work().finally(() => traffic.send([]));
       const answers = await traffic.take();
       const lost = answers.filter(({ status, body }) => status !== 200 || !/^shop/.test(body));
-      await step.step(`${lost.length} of ${answers.length} are lost`, () => assertEquals(lost, []));
+      await step.step(
+        `${lost.length} of ${answers.length} are lost`,
+        () => assertEquals(lost.slice(0, 5), []),
+      );
       assertGreater(answers.length, 100);
     });
 

@@ -221,7 +221,9 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       await company.host("web-1").sh(
         "test -e /var/lib/docker/volumes/staging_data/_data/PG_VERSION",
       );
-      return { messages: [DEPLOYED, /^\[REPAIR\] proxy\/removed applications/] };
+      return {
+        messages: [DEPLOYED, /^\[REPAIR\].*have no site/, /^\[REPAIR\].*have no containers/],
+      };
     },
 
     async "a backup"() {
@@ -285,7 +287,7 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
 
     async "the first server dies, and is replaced"() {
       await company.destroy("web-1");
-      await awaitMessage(/web-1/);
+      await awaitMessage(/web-1 has failed/);
       const { code, stdout } = await company.run("gcheck status");
       assert(code !== 0 && /web-1/.test(stdout), stdout);
       await company.addServer("web-2");
@@ -293,7 +295,7 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       await company.typeAll([...databases("Replace a dead server").commands, ...RECEIVER]);
       return {
         mayLose: ["shop", "blog"],
-        messages: [/^\[CRITICAL\].*web-1/, /^\[RESOLVED\].*web-1/, TEST],
+        messages: [/^\[CRITICAL\].*web-1/, /^\[ENDED\].*web-1/, TEST],
       };
     },
 

@@ -21,6 +21,9 @@ export interface StepOutcome {
   readonly messages?: readonly RegExp[];
 }
 
+/** The new server reports each repair by which it sets itself up, also after its sites answer. */
+const SET_UP = /^\[REPAIR\] .* ran its repair on web-2: repaired/;
+
 const hostOf = (site: string) => `${site}.example.internal`;
 
 /** Sends each site a GET and a POST a second, and judges the steps. */
@@ -62,12 +65,12 @@ export class StoryWitness {
     ).map(({ id }) => id);
   }
 
-  /** The first line of each message since the last step. */
+  /** The headline of each alert and notice since the last step. One request to the receiver may have several. */
   async listMessages(): Promise<string[]> {
-    const lines = (await this.#company.host("ops-1").sh("cat /received")).split("\n");
-    return lines.filter(Boolean).slice(this.#messageCount).map((it) =>
-      JSON.parse(it).text.split("\n")[0]
-    );
+    const bodies = (await this.#company.host("ops-1").sh("cat /received")).split("\n");
+    return bodies.filter(Boolean).flatMap((it) => JSON.parse(it).text.match(/^\[.*/gm))
+      .filter((line) => !SET_UP.test(line))
+      .slice(this.#messageCount);
   }
 
   /** Asserts the outcome of a step, and reports its lost requests as the name of a further step. */
@@ -89,7 +92,7 @@ export class StoryWitness {
     this.#answers.push(...answers);
     const lost = answers.filter(({ status }) => status !== 200);
     await test.step(`${lost.length} of ${answers.length} requests are lost`, () => {
-      assertEquals(lost.filter(({ host }) => !mayLose.map(hostOf).includes(host)), []);
+      assertEquals(lost.filter(({ host }) => !mayLose.map(hostOf).includes(host)).slice(0, 5), []);
       if (before.size > 0) assertGreater(answers.length, 0);
     });
     if (this.#pages.size > before.size) await this.#send();
