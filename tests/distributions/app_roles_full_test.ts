@@ -40,6 +40,7 @@ dockerTest("the roles for applications", async (test) => {
   );
   await company.typeAll([init, connect]);
   await company.pointSitesTo("web-1");
+  await web.sh(`echo 127.0.0.1 ${SHOP} >>/etc/hosts`);
   await company.push("shop:1.0");
   await company.type(`cp -r examples/roles .; for name in registry shop_db blog_db; do
     gcheck secret set $name -target role=web <$name.txt; done`);

@@ -125,7 +125,9 @@ export class Company implements AsyncDisposable {
 
   /** Runs a line in the repository. Its `stdout` has its errors too. A deploy watches for seconds, not for a minute. */
   run(line: string) {
-    const quicker = /gcheck .*(deploy|rollback) /.test(line) ? `${line} -canary-watch 6s` : line;
+    const quicker = /gcheck .*(deploy|rollback) (?!.*-canary-watch)/.test(line)
+      ? `${line} -canary-watch 6s`
+      : line;
     const script =
       `exec 2>&1; KEY=~/.ssh/id_ed25519.pub; curl() { command curl -sS "$@"; }\n${quicker}`;
     const inside = { program: "sh", args: ["-c", script], directory: "/root/fleet" };
