@@ -159,15 +159,15 @@ dockerTest("the roles for applications", async (test) => {
   await test.step("a restore of PostgreSQL is exact, and a damaged dump changes nothing", async () => {
     await sql("CREATE DATABASE queue");
     await sql("CREATE ROLE report LOGIN");
-    const dump = await web.sh("app-db backup shop");
+    const dump = await web.sh("/usr/local/sbin/app-db backup shop");
     await sql("DROP DATABASE queue");
     await sql("DROP ROLE report; DELETE FROM orders; CREATE TABLE later (id int)");
     for (const damage of ["head -c 6000", "sed s/PGDMP/PGDMX/", ":"]) {
-      await web.sh(`! ${damage} <${dump} | app-db restore shop`);
+      await web.sh(`! ${damage} <${dump} | /usr/local/sbin/app-db restore shop`);
     }
     assertEquals(await sql("SELECT count(*) FROM later"), "0");
     assertMatch(
-      await web.sh(`app-db restore shop <${dump}`),
+      await web.sh(`/usr/local/sbin/app-db restore shop <${dump}`),
       /previous data is in .*-replaced\.tar/,
     );
     const state = await sql(`SELECT host, to_regclass('later') IS NULL, to_regrole('report'),
@@ -176,11 +176,11 @@ dockerTest("the roles for applications", async (test) => {
   });
 
   await test.step("an export blocks writes until it is unlocked", async () => {
-    await web.sh("app-db export shop >/tmp/export.tar");
+    await web.sh("/usr/local/sbin/app-db export shop >/tmp/export.tar");
     const order = () =>
       company.type(`curl -o /dev/null -w '%{http_code}' -d '' https://${SHOP}/cgi-bin/index.cgi`);
     assertEquals(await order(), "500");
-    await web.sh("app-db unlock shop");
+    await web.sh("/usr/local/sbin/app-db unlock shop");
     await eventually(async () => assertEquals(await order(), "200"));
   });
 
@@ -210,7 +210,9 @@ dockerTest("the roles for applications", async (test) => {
     const count = async (folder) => (await web.sh(`ls ${folder}/wiki.mysql`)).split("\n").length;
     assertEquals([await count("/var/backups/apps"), await count("/tmp/copy")], [2, 4]);
     await ask("DROP TABLE pages");
-    await web.sh("app-db restore wiki/mysql <$(ls /tmp/copy/wiki.mysql/* | tail -n 1)");
+    await web.sh(
+      "/usr/local/sbin/app-db restore wiki/mysql <$(ls /tmp/copy/wiki.mysql/* | tail -n 1)",
+    );
     assertEquals(await ask("SELECT name FROM pages"), "home");
   });
 }, MISSING_FOR_IMAGES ?? (exists(`${PROJECT}dist/servers`) ? undefined : "deno task build"));
