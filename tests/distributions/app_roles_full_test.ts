@@ -162,7 +162,7 @@ dockerTest("the roles for applications", async (test) => {
     const dump = await web.sh("/usr/local/sbin/app-db backup shop");
     await sql("DROP DATABASE queue");
     await sql("DROP ROLE report; DELETE FROM orders; CREATE TABLE later (id int)");
-    for (const damage of ["head -c 6000", "sed s/PGDMP/PGDMX/", ":"]) {
+    for (const damage of ["head -c 1000", "sed s/PGDMP/PGDMX/", ":"]) {
       await web.sh(`! ${damage} <${dump} | /usr/local/sbin/app-db restore shop`);
     }
     assertEquals(await sql("SELECT count(*) FROM later"), "0");

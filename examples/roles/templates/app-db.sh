@@ -44,7 +44,7 @@ postgres_dump() {
 
 postgres_verify() {
   local files=(./*.pgdump)
-  [ ${#files[@]} != 0 ] || fail 'the dump has no database of PostgreSQL'
+  [[ ${#files[@]} != 0 && -s roles.sql ]] || fail 'the dump is no complete one of PostgreSQL'
   for file in "${files[@]}"; do inside pg_restore --file=/dev/null <"$file"; done
 }
 
@@ -110,7 +110,8 @@ dump() (
   cd "$(mktemp -d -p "$work")"
   "${engine}_dump"
   "${engine}_verify"
-  tar --create --remove-files -- *
+  # tar accepts an archive that ends between two files, so roles.sql comes last, and is required.
+  tar --create --remove-files -- *.gz *.pgdump *.sql
 )
 
 # save SUFFIX: writes a dump to the folder, and prints its path.
