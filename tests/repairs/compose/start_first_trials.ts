@@ -138,6 +138,25 @@ export const START_FIRST_TRIALS: Record<string, (project: TestProject) => Promis
     assertEquals(await project.compose("exec -T web cat /uploads/a"), "photo");
   },
 
+  async "start-first has no gap for a network's new name, unless the plan says so"(project) {
+    const named = (name, image) => {
+      const { web: { depends_on: _, ...web } } = file(image).services;
+      return { services: { web }, networks: { default: { name } } };
+    };
+    await project.release(named("old", "shop:1"));
+    const plan = await project.release(named("new", "shop:2"), { flags: "-dry-run" });
+    const release = async () =>
+      assertMatch((await project.release(named("new", "shop:2"))).file, /^repaired/);
+    if (/replace web \(start-first\)/.test(plan.all)) await assertNoGap(project, release);
+    else {
+      assertMatch(plan.all, /web stops first, because the network default gets another name/);
+      await release();
+    }
+    const bad = await project.release(named("newer", "shop:3"));
+    assertMatch(bad.file, /was undone/);
+    assertEquals([bad.shop, await listWeb(project)], ["pass: ", "shop:2 running"]);
+  },
+
   async "start-first leaves one generation if the daemon is killed at any step"(project) {
     const { host } = project;
     // The old container takes some seconds to stop, so that the rollback finds it running.

@@ -37,6 +37,7 @@ import { refuseOtherOrigin } from "./origin.ts";
 import {
   type KnownNetworks,
   listKnownNetworks,
+  listRenamedNetworks,
   listWantedResources,
   type ProjectResource,
   readResource,
@@ -102,6 +103,8 @@ export interface Project {
   readonly resources: readonly ProjectResource[];
   /** Those of them that have come to differ from the files since the project was last up, or that `up` would replace. */
   readonly changedResources: readonly ProjectResource[];
+  /** The keys of the networks that the files give another name, and whose containers Compose may stop for that. */
+  readonly renamedNetworks: readonly string[];
   /** Set if it must not be brought up in phases: the reason, such as `web has pre_start`. */
   readonly unknownKey: string | undefined;
   /** Whether the project has been up with these files; `undefined` if the member remembers nothing. */
@@ -232,6 +235,9 @@ export async function readProject(
   const inactive = others.filter((each) => !orphans.includes(each));
   return {
     ...{ spec, config, services, orphans, inactive, resources, changedResources, isApplied },
+    renamedNetworks: containers.length > 0
+      ? await listRenamedNetworks(config, resources, context)
+      : [],
     unknownKey: findUnknownKey(config),
   };
 }

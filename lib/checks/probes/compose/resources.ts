@@ -4,7 +4,9 @@
  * @module
  */
 import type { ProbeContext } from "../../probe_context.ts";
+import { askDocker } from "../docker/client.ts";
 import { inspectObjects, LABEL } from "../docker/containers.ts";
+import { nonBlankLines } from "../programs.ts";
 import { digestConfig, type ProjectConfig, type ResourceConfig } from "./config.ts";
 
 /** The parts of a network or a volume in the output of `docker inspect` that are read here. */
@@ -115,6 +117,23 @@ export async function readResource(
     isReplacedByUp: kind === "network" && differing.length > 0 &&
       !!actual?.Labels?.[`${LABEL}.config-hash`],
   };
+}
+
+/**
+ * The keys of the missing networks that a project still has under another name. Compose 5.5 stops their containers in
+ * any `up`, even with `--no-recreate`, unless the old network has no hash. Rejects with `HostError`.
+ */
+export async function listRenamedNetworks(
+  { name }: ProjectConfig,
+  resources: readonly ProjectResource[],
+  context: ProbeContext,
+): Promise<string[]> {
+  const missing = resources.filter(({ kind, exists }) => kind === "network" && !exists);
+  if (missing.length === 0) return [];
+  const filters = [`project=${name}`, "config-hash"].map((it) => `--filter=label=${LABEL}.${it}`);
+  const format = `--format={{.Label "${LABEL}.network"}}`;
+  const present = nonBlankLines(await askDocker(["network", "ls", ...filters, format], context));
+  return missing.map(({ key }) => key).filter((key) => present.includes(key));
 }
 
 /** Docker may add options and addresses to a network, so only those of the files are compared. */

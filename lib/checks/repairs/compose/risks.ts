@@ -16,6 +16,7 @@ const MOVING_TAG = /:[^\d/:$]+$/;
 export function describeRisks(
   config: ProjectConfig,
   containers: readonly ComposeContainer[],
+  renamedNetworks: readonly string[] = [],
 ): string {
   const lost = Object.entries(config.services).flatMap(([name, { image, build, volumes = [] }]) => {
     const hasData = volumes.some(({ type, read_only }) => type !== "tmpfs" && !read_only);
@@ -40,10 +41,12 @@ export function describeRisks(
       ? [`a rollback runs the old one-shot services again, such as ${oneShots[0]}`]
       : [],
     ...Object.entries(config.services).filter(([, service]) => wantsStartFirst(service))
-      .flatMap(([name, { volumes = [], healthcheck }]) => [
+      .flatMap(([name, { volumes = [], networks = {}, healthcheck }]) => [
         ...unknownKey
           ? [`a later replacement of ${name} is refused: ${describeGap(unknownKey)}`]
           : [],
+        ...renamedNetworks.filter((key) => key in networks).slice(0, 1)
+          .map((key) => `${name} stops first, because the network ${key} gets another name`),
         ...containers.filter(({ service }) => service === name)
           .flatMap(({ anonymousVolumes }) => anonymousVolumes).slice(0, 1).map((path) =>
             `${name} stops first, to keep its anonymous volume ${path}; for start-first, mount a named volume or a tmpfs there`

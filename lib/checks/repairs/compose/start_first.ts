@@ -76,11 +76,11 @@ function findLateNetwork(
  * container that replaces its owner.
  */
 export function startsFirst(
-  { unknownKey }: Project,
+  { unknownKey, renamedNetworks }: Project,
   { config, containers, replicas, run }: ProjectService,
 ): boolean {
   return wantsStartFirst(config) && !findStartFirstObstacle(config) && !run && replicas > 0 &&
-    unknownKey === undefined &&
+    unknownKey === undefined && !renamedNetworks.some((key) => key in (config.networks ?? {})) &&
     containers.some((each) => each.status === "running" && each.anonymousVolumes.length === 0);
 }
 

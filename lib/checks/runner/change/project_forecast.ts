@@ -95,7 +95,9 @@ export async function forecastProject(
   if (isReloaded && readers.length > 0 && isMountedAlone(project, path)) return text + MOUNT_NOTE;
   if (draft === undefined) return text;
   const containers = project.services.flatMap((service) => service.containers);
-  return text ? text + describeRisks(project.config, containers) : ", which changes no container";
+  return text
+    ? text + describeRisks(project.config, containers, project.renamedNetworks)
+    : ", which changes no container";
 }
 
 /**

@@ -94,7 +94,9 @@ export function planRepair({ project, clash }: SeenProject): RepairPlan {
   const failed = project.services.find(({ run }) => run === "failed");
   if (changes.length > 0) {
     const containers = project.services.flatMap((service) => service.containers);
-    const risks = needsWholeUp(project) ? describeRisks(project.config, containers).trim() : "";
+    const risks = needsWholeUp(project)
+      ? describeRisks(project.config, containers, project.renamedNetworks).trim()
+      : "";
     const operations = [...preparations, ...changes, awaitProgram(project, SETTLE_SECONDS)];
     return {
       operations,

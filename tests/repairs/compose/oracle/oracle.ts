@@ -82,7 +82,7 @@ async function judge(project: TestProject, { before, after }, seen): Promise<voi
   if (!/ >>\/runs\/hooks/.test(JSON.stringify(after))) return;
   await project.reset();
   await install(project, before);
-  await project.write(after);
+  await project.write(withRenamesNoticed(before, after));
   await project.compose(`${UP} --remove-orphans`);
   await awaitEnds(project);
   const alone = await countRuns(project);
@@ -96,6 +96,21 @@ async function judge(project: TestProject, { before, after }, seen): Promise<voi
     );
     assert(isOnlyOurs ? ours <= most : ours === theirs, `${hook}: ${ours} runs, alone ${theirs}`);
   }
+}
+
+/**
+ * Compose 5.5 alone keeps a container whose first network gets another name, and then fails to start it. An annotation
+ * makes it replace the services of such a network, as earlier releases do.
+ */
+function withRenamesNoticed(before, after) {
+  const isRenamed = (key) => before.networks[key].name !== after.networks[key].name;
+  const services = Object.entries(after.services).map(([name, service]) => {
+    const { networks = service.network_mode ? [] : ["default"], annotations } = service;
+    const keys = Array.isArray(networks) ? networks : Object.keys(networks);
+    const mark = keys.some(isRenamed) && { annotations: { ...annotations, renamed: "1" } };
+    return [name, { ...service, ...mark }];
+  });
+  return { ...after, services: Object.fromEntries(services) };
 }
 
 /** Lets Compose alone bring up a project, and empties the log of the hooks. */
