@@ -122,6 +122,14 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
     await awaitMembers(web, 3);
     const sent = await gcheck(web, "-nodes web-2 run gcheck leave");
     assertStringIncludes(sent.stdout, "the daemon runs this command");
+    const other = await spare.sh(
+      `systemd-run -q -u other "$(command -v gossipcheckd)" -config none \
+        -insecure -name other -bind 127.0.0.1:6001 -cli-bind 127.0.0.1:6002 -state-dir none
+      for try in $(seq 240); do gcheck -server 127.0.0.1:6002 list-members && break; sleep 0.5; done
+      gcheck leave -server 127.0.0.1:6002 2>&1 || echo "exit $?"
+      systemctl stop other`,
+    );
+    assertMatch(other, /is the daemon other, .* web-2: .*nothing was changed\nexit 2/);
     assertStringIncludes(await spare.sh("gcheck leave"), "web-2 forgotten");
     assertEquals(await property(spare, "ActiveState"), "inactive");
     assertEquals(await property(spare, "UnitFileState"), "disabled");

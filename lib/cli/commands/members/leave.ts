@@ -45,6 +45,7 @@ export async function leave(context: ContextOf<"leave">): Promise<number> {
       }; leave retires this host, and needs its daemon on loopback`,
     );
   }
+  await requireOwnDaemon(context);
   const files = await listSetupFiles();
   const state = await unitProperty("ActiveState");
   const isStopped = state === "inactive" || state === "failed";
@@ -71,6 +72,21 @@ export async function leave(context: ContextOf<"leave">): Promise<number> {
   if (announced === "told") return EXIT_CODE.ok;
   warn(context, adviseForget(announced, name));
   return EXIT_CODE.unanswered;
+}
+
+/** Raises `UsageError` if `-server` names another daemon on this host than that of the service. */
+async function requireOwnDaemon(context: ContextOf<"leave">): Promise<void> {
+  const { server, namesServer } = context.settings;
+  const own = namesServer && await configuration().catch(() => undefined);
+  if (!own || own.settings.clientBind?.port === server.port) return;
+  const { name } = (await apiOf(context).members()).find(({ self }) => self)!;
+  const ownName = await configuredNodeName(own);
+  if (name === ownName) return;
+  throw new UsageError(
+    `-server is the daemon ${printable(name)}, but leave retires this host's service, ` +
+      `${printable(ownName)}: stop that daemon, and run "gcheck forget ` +
+      `${printable(name)}"; nothing was changed`,
+  );
 }
 
 /** Whether the other members know of the leave, or why not. */
