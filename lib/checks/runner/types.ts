@@ -269,6 +269,8 @@ export interface StartingRepair {
   readonly recordedAtMs?: number | undefined;
   /** Set if the change of a service announces the repair again, just before its action. */
   readonly startsAction?: boolean;
+  /** Set if the repair is announced again because `validate` has refused its file, so that its action has not run. */
+  readonly isRefused?: boolean;
 }
 
 /** Checks to run together. */

@@ -49,3 +49,9 @@ export function selectProject(spec: ProjectSpec): string[] {
 export function formatConfigCommand(spec: ProjectSpec): string {
   return ["docker", ...selectProject(spec), "config"].map(quoteWord).join(" ");
 }
+
+/** The command that removes the containers of a project, and keeps its volumes. A name makes its files needless. */
+export function formatDownCommand(spec: ProjectSpec): string {
+  const project = spec.name === undefined ? selectProject(spec) : ["compose", "-p", spec.name];
+  return ["docker", ...project, "down"].map(quoteWord).join(" ");
+}

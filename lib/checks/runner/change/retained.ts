@@ -20,6 +20,7 @@ import type { Check } from "../../../model/check.ts";
 import type { ChangedPaths } from "../../../base/platform/writer.ts";
 import { hashSubject } from "../actions/owed.ts";
 import type { RunnerParts, Task } from "../task.ts";
+import type { StartingRepair } from "../types.ts";
 import { restartServices, runProgram } from "./rollback.ts";
 import type { RecordedService } from "./states.ts";
 
@@ -60,10 +61,22 @@ export async function announceRepair(
 }
 
 /** Announces that the action of an announced repair starts. Rejects with `HostError`. */
-export async function announceAction({ run, check, retainAs }: Task): Promise<void> {
+export function announceAction(task: Task): Promise<void> {
+  return announceAgain(task, { startsAction: true });
+}
+
+/** Announces that `validate` has refused the file of an announced repair. Rejects with `HostError`. */
+export function announceRefusal(task: Task): Promise<void> {
+  return announceAgain(task, { isRefused: true });
+}
+
+async function announceAgain(
+  { run, check, retainAs }: Task,
+  progress: Pick<StartingRepair, "startsAction" | "isRefused">,
+): Promise<void> {
   if (retainAs === undefined) return;
   const nothing = { services: [], writes: [], lasting: [], changesUnits: false };
-  await run.retain?.({ ...nothing, check, startsAction: true });
+  await run.retain?.({ ...nothing, check, ...progress });
 }
 
 /** The retained files of one host. The methods are safe to repeat, and reject with `HostError`. */
@@ -151,6 +164,12 @@ export class RetainedFiles {
   async resetStartLimit(service: WorkloadName): Promise<void> {
     const reset = resetProgram(service);
     await ignoreHostError(runProgram(newLimits(), this.#parts, reset, "systemctl reset-failed"));
+  }
+
+  /** Whether a service runs, or keeps crashing. Never rejects: false if that is unknown. */
+  async isStarted(service: RecordedService): Promise<boolean> {
+    const found = await ignoreHostError(this.#parts.units.readService(service));
+    return found !== undefined && found.state !== "stopped";
   }
 
   /** Reloads or restarts services now, in place of the changes that the checks `owing` wait for. */

@@ -20,7 +20,7 @@ import { rebootOptions, staysUpFor } from "../actions/reboots.ts";
 import { type FailedResult, makeProbe, type Task } from "../task.ts";
 import type { Change } from "./changes.ts";
 import { endBlocked, planWithNewLists, prepare } from "./preparing.ts";
-import { announceAction } from "./retained.ts";
+import { announceAction, announceRefusal } from "./retained.ts";
 
 /** A plan that changes files is made again if it is older than this, as after a long fetch or a drain. */
 const PLAN_MAX_AGE_MS = 5_000;
@@ -94,6 +94,7 @@ export async function actAlone(
   if (action?.answer?.isRestored && hasOwnAction(check)) {
     await ignoreHostError(announceAction(task));
   }
+  if (action?.answer?.refusal) await ignoreHostError(announceRefusal(task));
   if (action !== undefined) await endAlone(task, change, action);
   task.share?.[Symbol.dispose]();
   locks.endAction();

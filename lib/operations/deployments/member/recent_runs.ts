@@ -3,6 +3,7 @@
  * with the version that it runs.
  * @module
  */
+import { quote } from "../../../base/quote.ts";
 import { type Check, type CheckResult, isAtMostWarning, isSuccess } from "../../../model/check.ts";
 import { findRepair } from "../../../checks/repairs/traits.ts";
 import { withoutHeldPrefix } from "../../../model/reason_patterns.ts";
@@ -164,7 +165,7 @@ export class RecentRuns {
   readPhase({ name, version, isStaged, definition }: Schedule): RunPhase {
     const { last: ran, repairing: [repairing] } = this.of(name);
     if (repairing !== undefined) {
-      return { phase: "running", activity: `it repairs check ${repairing}` };
+      return { phase: "running", activity: `it repairs check ${quote(repairing)}` };
     }
     if (ran?.version.hash !== version.hash) return { phase: "running" };
     const held = ran.held.find(({ why }) => isWaiting(why) || why === "booting");

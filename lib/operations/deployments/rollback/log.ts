@@ -80,6 +80,8 @@ const ENTRY = record({
   action: optional(TEXT),
   /** Whether that action has started with new files that the member may have restored at once. */
   hasActed: optional(boolean),
+  /** Whether `validate` has refused the file in its last repair. */
+  isRefused: optional(boolean),
   /** A check that always runs that action, if the action restarts or reloads something. */
   restart: optional(CHECK),
   /** What differed when the rollback began. It is stored before any file is restored. */

@@ -157,7 +157,8 @@ export class MemberRollbacks {
       action: action && join([action]),
       restart: managed && hasRestartAction(sent) ? toBareAction(sent) : undefined,
     };
-    const stored = log.put(repair.startsAction ? { ...entry, hasActed: true } : entry);
+    const { startsAction, isRefused } = repair;
+    const stored = log.put({ ...entry, isRefused, ...startsAction && { hasActed: true } });
     // The stage may have ended while this repair was waiting to start.
     this.#review(this.#logs.get(schedule.name)!);
     await stored;

@@ -4,6 +4,7 @@
  * @module
  */
 import { isWithin } from "../../../base/paths.ts";
+import { formatDownCommand } from "../../../checks/probes/compose/spec.ts";
 import { findServiceTraits, findUnit, hasRestartAction } from "../../../checks/repairs/restarts.ts";
 import {
   findManagedPath,
@@ -101,12 +102,35 @@ export function describeLasting(
     : restart !== undefined && (entry.hasActed || mustRestore(entry, old));
   const isRedone = isRepeated ||
     repaired.some((each) => each.name === check && followingAction(each));
-  const run = action === undefined || isRedone ? "" : `run: ${hiddenCommand(action)}`;
+  const stays = action !== undefined && !isRedone && mayHaveActed(entry);
+  const run = stays ? `run: ${hiddenCommand(action)}` : "";
   if (isReinstated(entry, repaired)) return run || undefined;
   const words = [hasFiles && writes, lasting, run].filter(Boolean).join(", ");
   if (words === "") return undefined;
   if (path === undefined) return words + describeReversal(entry, repaired);
   return words === run ? `the file is restored, but not the effect of its action: ${run}` : words;
+}
+
+/** Whether the action of an entry may have run. Only the change of a service announces each start of an action. */
+function mayHaveActed({ hasActed, isRefused, services, changed }: RollbackEntry): boolean {
+  if (hasActed || changed === undefined) return true;
+  const hasWritten = changed.replaced.length + changed.added.length > 0;
+  return hasWritten || (!isRefused && services.length === 0);
+}
+
+/** The Compose projects that the stage may have started, and that the old version lacks. No rollback stops them. */
+export function listNewProjects(
+  entries: readonly RollbackEntry[],
+  old: readonly Check[],
+): RecordedService[] {
+  return listServices(entries).filter(({ project, wasDown, unit }) =>
+    project && wasDown && !old.some((check) => isAbout(check, unit))
+  );
+}
+
+/** Says that such a project still runs, and how to remove it. */
+export function describeNewProject({ unit, project }: RecordedService): string {
+  return `the containers of ${unit} still run; to remove them, run: ${formatDownCommand(project!)}`;
 }
 
 /** Whether the old version has put back exactly what it had, as by the downgrade of a package. */

@@ -18,7 +18,9 @@ import type { RunMemory } from "../member/recent_runs.ts";
 import type { RollbackEntry, RollbackLog } from "./log.ts";
 import {
   describeLasting,
+  describeNewProject,
   findSubscribed,
+  listNewProjects,
   listOldActions,
   listOldSubscribed,
   listServices,
@@ -131,6 +133,9 @@ export class RollbackSteps {
     const toRestore = this.#toRestore;
     const repaired = old.filter((check) => memory.hasRepaired(check));
     const lasting: CheckRemark[] = [];
+    for (const project of listNewProjects(this.#log.entries, old)) {
+      if (await retained.isStarted(project)) lasting.push({ reason: describeNewProject(project) });
+    }
     for (const entry of this.#log.entries) {
       const { id, check, path, changed } = entry;
       // If a failed change has restored its own file, any later difference is the work of the old version.

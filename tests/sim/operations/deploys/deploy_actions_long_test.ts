@@ -76,6 +76,34 @@ for (const every of ["1h", "1s"]) {
   });
 }
 
+for (const kind of ["new", "changed", "subscribed"]) {
+  Deno.test(`nothing stays of a ${kind} file that validate refuses, since no action has run`, async () => {
+    const role = (release) => {
+      const validate = 'accepts "$GOSSIPCHECK_FILE"';
+      const site = managed("/srv/site", release, {
+        ...release === "typo" && { validate, action: "fetch" },
+      });
+      const hasSite = release === "typo" || kind !== "new";
+      return subscribed("one", hasSite && { site }, [kind === "subscribed" ? "site" : "list"]);
+    };
+    using shop = await startShop(1, role);
+    shop.hosts[0].linux.programs.accepts = () => 1;
+    shop.hosts[0].fetched = [];
+    // The write and its action are detached, unless a service subscribes to the file.
+    const [{ detached, machine }] = shop.world.daemons;
+    const start = detached.start.bind(detached);
+    detached.start = async (id, action) => {
+      await start(id, action);
+      const order = JSON.parse(new TextDecoder().decode(action.inputs[6]));
+      void machine.runWriter(order, { id }).then((result) => detached.end(id, result));
+    };
+    const text = await shop.send("deploy", 1, "typo");
+    assertMatch(text, /not written/);
+    assertNotMatch(text + await shop.run("deployments"), /partly|not rolled back|changes stay/);
+    assertEquals(shop.fetched(), "");
+  });
+}
+
 Deno.test("a service that an action has restarted is watched without a health check", async () => {
   const role = (release) => ({
     list: managed("/srv/list", release),
@@ -256,4 +284,11 @@ Deno.test("a rollback without a deployment ends the halt of the failed version",
   shop.world.daemons[2].kill();
   await shop.world.pass(30_000);
   assertMatch(await shop.run("schedule rollback shop", 3), /stays halted, since n2 lacks/);
+});
+
+Deno.test("a wait for a repair quotes the name of its check", async () => {
+  const slow = { type: "command", command: "test -e /a", action: "sleep 25; echo >/a" };
+  using shop = await startShop(1);
+  const text = await shop.send(`deploy ${FAST}`, 0, "one", { "shop is migrated": slow });
+  assertMatch(text, /waiting for n0: it repairs check "shop is migrated"/);
 });
