@@ -38,6 +38,11 @@ export function listPlaceholders(plan: Plan, later: readonly Plan[]): Check[] {
   return placeholders;
 }
 
+/** Whether a stored check is such a placeholder. It stays if its schedule has passed and the later one has failed. */
+export function isPlaceholder({ name, skip }: Check): boolean {
+  return !!skip && /^file \d+ moves to /.test(name);
+}
+
 /** A file that an earlier schedule names by the time that a `purge` runs, but not yet in the dry run. */
 export interface AdoptedFile {
   readonly placeholder: Check;

@@ -22,6 +22,7 @@ import { listPurgedByOthers, listUnmanaged } from "./dropped_subjects.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import { listNames } from "./member_names.ts";
+import { isPlaceholder } from "./moved_files.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange, type PlanStep } from "./steps.ts";
 import { describeWatch, planWatch } from "./watch_times.ts";
@@ -278,6 +279,9 @@ function describeStaleUsers(
   });
 }
 
+const PLACEHOLDERS_NOTE =
+  "an unfinished deploy has exempted files of other schedules from a purge; that exemption ends";
+
 function scheduleText(
   record: PlannedScheduleRecord,
   preview: SchedulePreview,
@@ -286,7 +290,12 @@ function scheduleText(
   const { schedule, change, targeted, steps, unreached, silenced, state } = record;
   const { draft } = preview;
   const names = (nodes: readonly string[]) => listNames(nodes, options);
+  const { present, stage } = preview.plan.versions;
+  const placeholders = [...present?.checks ?? [], ...stage?.definition.checks ?? []]
+    .filter(isPlaceholder).map(({ name }) => name);
+  const own = record.differences.filter(({ check }) => !placeholders.includes(check!));
   const notes = [
+    ...own.length < record.differences.length ? [PLACEHOLDERS_NOTE] : [],
     ...(record.kept_variables ?? []).map(describeKeptVariable),
     ...record.left_behind.map(({ subject, check, nodes }) =>
       `left behind, unmanaged${nodes ? ` on ${names(nodes)}` : ""}: ${subject} (check ${check})`
@@ -314,7 +323,7 @@ function scheduleText(
   if (change === "unchanged" && steps.length + notes.length === 0) return "";
   const members = change === "added" ? `, for ${names(targeted) || "no member yet"}` : "";
   const isBrief = options.isAsked && !options.verbose;
-  const differences = isBrief ? shortenDifferences(record) : record.differences;
+  const differences = isBrief ? shortenDifferences({ ...record, differences: own }) : own;
   const verb = change === "unchanged" && preview.plan.isUnsure
     ? "was not compared in full"
     : preview.plan.isOnlySigned

@@ -8,6 +8,7 @@ import type { Verb } from "../../../model/change_groups.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { type ComposeDraft, nameImage, readConfig } from "../../probes/compose/config.ts";
 import { findNameClash } from "../../probes/compose/name_clash.ts";
+import { listExisting } from "../../probes/compose/origin.ts";
 import { listVariableFiles, type ProjectSpec } from "../../probes/compose/spec.ts";
 import {
   isOutdated,
@@ -69,7 +70,12 @@ export async function forecastProject(
   if (project.config === undefined) {
     // An env file may still be missing, so only the names of the services are known.
     if (draft === undefined || !spec.paths.includes(path)) return "";
-    if (raw === undefined) return " (warning: Compose rejects it with the present files)";
+    if (raw === undefined) {
+      // Another file of a new project may be written by the same change.
+      const others = spec.paths.filter((each) => each !== path);
+      const areAllThere = (await listExisting(others, context)).length === others.length;
+      return areAllThere ? " (warning: Compose rejects it with the present files)" : "";
+    }
     const present = new Set(project.containers.map(({ service }) => service));
     const wanted = Object.keys(raw.services).filter((name) => !raw.services[name]!.profiles);
     return join([

@@ -94,9 +94,13 @@ export function reviewLostOverrides(
   for (const { draft, variables } of wanted) {
     if (plans.find(({ name }) => name === draft.name)!.versions.present) continue;
     for (const name of variables?.used ?? []) {
+      // It keeps the value of its interrupted first deploy.
+      if (draft.overrides?.some((it) => it.name === name)) continue;
       // Another value in the file would have ended the stored one too.
       const own = variables!.findOwnValue(name)?.digest;
-      const same = kept.filter((it) => it.name === name && own === (it.fleet ?? own));
+      const same = kept.filter((it) =>
+        it.schedule !== draft.name && it.name === name && own === (it.fleet ?? own)
+      );
       const keeper = same.find(({ isListed }) => !isListed) ?? same[0];
       if (keeper === undefined) continue;
       const message =

@@ -98,7 +98,10 @@ Deno.test("a file that moves to a later schedule is not purged, also if that sch
   await run("schedule run first");
   assertEquals(lab.texts("/srv/shop/b"), ["one", "one"]);
   files["second.json"] = file("b");
-  assertNotMatch(await run("deploy fleet.json"), /remove the file|write/);
+  assertNotMatch(await run("plan fleet.json -v"), /moves to/);
+  const text = await run("deploy fleet.json");
+  assertNotMatch(text, /remove the file|write|moves to/);
+  assertStringIncludes(text, "exempted files of other schedules from a purge");
   await run("plan fleet.json -strict");
 });
 

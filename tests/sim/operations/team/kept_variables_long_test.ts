@@ -112,6 +112,22 @@ Deno.test("a renamed schedule does not lose its release, and a new one gets a wa
   assertNotMatch(await run(DEPLOY), /warning/);
 });
 
+Deno.test("a new schedule keeps the -var of its interrupted deploy, and no warning denies that", async () => {
+  using team = await startTeam();
+  const { files, run, world } = team;
+  files["app.json"] = { ...app(), ...check("late", { after: "conf", retry: { attempts: 60 } }) };
+  files["fleet.json"] = fleetOf({ app: { target: "role=web", var: { tag: "1.0" } } });
+  world.daemons[1].break("late");
+  const interruption = new AbortController();
+  await team.start(`${DEPLOY} -var tag=1.1`, { context: { interrupted: interruption.signal } });
+  await world.pass(10_000);
+  interruption.abort();
+  await world.pass(20_000);
+  const text = await run(`plan fleet.json ${as("ada")}`);
+  assertMatch(text, /keeps -var tag="1.1"/);
+  assertNotMatch(text, /would get the file's value/);
+});
+
 Deno.test("an unused variable of the fleet file is not called a flag", async () => {
   using team = await startReleased();
   team.files["fleet.json"] = fleetOf({ proxy: { var: { workers: 2 } } });

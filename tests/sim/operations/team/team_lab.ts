@@ -41,7 +41,7 @@ export async function startTeam({ seed = 1, roles = ["db", "web"] } = {}) {
     /** Runs a command, and asserts its exit code. Resolves with its text, or its JSON. */
     run,
     /** Starts a command, and lets no time pass. */
-    start: (line) => first.startGcheck(line, makeOptions()),
+    start: (line, options = {}) => first.startGcheck(line, makeOptions(options)),
     findEntry,
     findDefinition: (name) => decodeVersions(findEntry(name).value).present,
     /** The text of a file on the first member that has it. */
