@@ -265,8 +265,11 @@ export function blockedText({ name, brakes: limits, missingArbiters = [] }: Sche
 export function stageNotes({ name, stage, deployWarning }: ScheduleInfo): string[] {
   if (deployWarning) return [printable(deployWarning.reason)];
   if (stage === undefined) return [];
+  const state = stage.nodes.length > 0
+    ? `runs only on ${describeNames(stage.nodes, { maxColumns: 60 })}`
+    : "is assigned to no member, as during a rollback";
   return [
-    `a new version of ${name} runs only on ${describeNames(stage.nodes, { maxColumns: 60 })}: ` +
+    `a new version of ${name} ${state}: ` +
     `if its roll-out was interrupted, repeat the command or run "gcheck schedule rollback ${name}"`,
   ];
 }
