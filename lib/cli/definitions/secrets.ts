@@ -29,8 +29,8 @@ export const SECRET_COMMANDS = {
       "need it. The cluster must have an encryption key, and changing a secret requires an admin " +
       "token. The subcommands are:\n" +
       "- `set NAME` reads the value from stdin or from -file, and sends it to the members that " +
-      "you select with -target or -nodes. If a member that matches your selection is down, or " +
-      "joins later, it gets the value from another member that has it.\n" +
+      "you select with -target or -nodes. At least one of them must be up. If another is down, " +
+      "or joins later, it gets the value from a member that has it.\n" +
       "- `send FILE` sends the secrets of a fleet file to the members that lack them. It changes " +
       "no schedule, value or target.\n" +
       "- `list` shows which members have which version of each secret, and which members are " +

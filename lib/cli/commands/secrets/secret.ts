@@ -8,6 +8,10 @@ import { hasDefaultFor, namesSecret } from "../../../checks/secrets/named.ts";
 import { isSecretName, SECRET_NAME_RULE, SECRETS } from "../../../operations/secrets/entry.ts";
 import { printOutput } from "../../output.ts";
 import { signerOf } from "../../signed_submission.ts";
+import type { Target } from "../../../model/target.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
+import { describeNames } from "../../../model/views/name_list.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
 import { reviewTarget } from "../../../model/views/target_review.ts";
 import { makeRefusal, warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
@@ -80,12 +84,22 @@ async function planSet(given: ContextOf<"secret">, name: string): Promise<Secret
   requireKnownNames(target, members);
   const { mistake, typo, warnings } = reviewTarget(target, members);
   if (mistake || selectMembers(members, target).length === 0) {
-    const why = mistake ?? typo ?? 'the target selects no member: "gcheck list-members" shows all';
+    const why = mistake ?? describeStopped(members, target) ?? typo ??
+      'the target selects no member: "gcheck list-members" shows all';
     throw new UsageError(`${why}; nothing was sent`);
   }
   for (const warning of warnings) warn(context, warning);
   const facts = { members, current, present: known?.target && known };
   return await planSecret(context, { name, target, value }, facts, signer);
+}
+
+/** Explains a target whose members were all shut down; undefined if it has no such member. */
+function describeStopped(members: readonly MemberInfo[], target: Target): string | undefined {
+  const stopped = members.filter((it) => it.state === "left" && isTargeted(it, target));
+  if (stopped.length === 0) return undefined;
+  const names = describeNames(stopped.map(({ name }) => name), { maxColumns: 60 });
+  return `all members of the target have stopped or left (${names}), and no other member may ` +
+    "store the value: start one of them, and repeat the command";
 }
 
 async function planRollback(given: CommandContext, name: string): Promise<SecretPlan> {

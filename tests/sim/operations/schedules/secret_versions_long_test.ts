@@ -244,3 +244,16 @@ Deno.test("schedule rollback and its dry run warn of a secret that has changed s
     assertEquals(status, 0);
   }
 });
+
+Deno.test("a secret only for a stopped member is refused with that reason, and beside another it arrives later", async () => {
+  using world = await cluster(3);
+  const [first, , stopped] = world.daemons;
+  await stopped.shutDown();
+  await world.pass(5_000);
+  const { status, stderr } = await set(first, "secret set db -nodes n2", "first-value");
+  assertEquals(status, 2);
+  assertStringIncludes(stderr, "all members of the target have stopped or left (n2)");
+  assertEquals((await set(first, "secret set db -nodes n1,n2", "first-value")).status, 0);
+  await stopped.start();
+  await world.passUntil(() => stores(stopped, "first-value"), 120_000);
+});
