@@ -16,8 +16,6 @@ import { WireError } from "../../lib/base/errors.ts";
 
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
-  "batch_inputs": "the last release does not open it",
-  "first_start": "the last release opens it only on an ephemeral node, and in the same form",
   "fleet.test_writes": "no version reads it",
 };
 
@@ -35,8 +33,8 @@ const UNSAMPLED = {
   "order.open_targets": "it is a set of ids without values",
   "order.ended_rollouts": "it is a set of ids without values",
   "order.underway": "its form is that of the last release",
-  "schedules.upgrade_holds": "the last release does not open it",
-  "schedules.cron": "the last release does not open it",
+  "schedules.upgrade_holds": "this version only appends a field",
+  "schedules.cron": "its form is that of the last release",
   "queued_runs": "it is a set of ids without values",
   "aside/": "it lists the ids of clusters, whose state consists of the other kinds",
 };

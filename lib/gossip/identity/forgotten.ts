@@ -21,7 +21,7 @@ import {
 } from "../../base/msgpack_codec.ts";
 import { ENTRY, type Entry } from "../replication/entry.ts";
 import type { ReplicatedMap } from "../replication/replicated_map.ts";
-import { REPLICA_RECORDS, type Replication } from "../replication/replication.ts";
+import { REPLICA_PREFIX, type Replication } from "../replication/replication.ts";
 import { isActive } from "../swim/members.ts";
 import type { Membership } from "../swim/membership.ts";
 import type { Member } from "../swim/types.ts";
@@ -248,7 +248,7 @@ export function explainNotForgettable(
 /** As `ForgottenMembers.hasRetired`, for a stored state whose maps are not open. Raises `StoreError`. */
 export function hasRetiredIn(records: OpenRecords, name: string): boolean {
   const [forgotten, returned] = [FORGOTTEN, RETURNED].map((map) => {
-    const bytes = readRecord(records(REPLICA_RECORDS + map), name);
+    const bytes = readRecord(records(REPLICA_PREFIX + map), name);
     return bytes && tryDecode(ENTRY, bytes);
   });
   return isRetirement(forgotten, returned);

@@ -36,7 +36,7 @@ import { type EntryGuard, KEYS_MAX, type MapRules, ReplicatedMap } from "./repli
 import { within } from "../../base/platform/on_abort.ts";
 
 /** The entries of a map are stored in the collection of records with this prefix and the map's name. */
-export const REPLICA_RECORDS = "replica.";
+export const REPLICA_PREFIX = "replica.";
 /** Time between two rounds of anti-entropy. Lower fills a gap sooner, and costs two packets a round. */
 export const SYNC_ROUND_MS = 10_000;
 /** The first pause before that, doubled until this node has caught up. */
@@ -179,7 +179,7 @@ export class Replication {
       spread,
       distrust,
       guard,
-      records: records(REPLICA_RECORDS + rules.name),
+      records: records(REPLICA_PREFIX + rules.name),
     };
     const map = new ReplicatedMap(rules, host);
     if (rules.byOperators) map.onChange(() => this.#options.onOperatorEntry?.());
