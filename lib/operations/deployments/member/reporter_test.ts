@@ -9,7 +9,7 @@ function bench() {
   const deployment = { id: "d", steps: [{ schedule: "app", secrets: [] }], continues: [] };
   const checks = [{ name: "conf", type: "file_exists", fields: { path: "/a" }, action: "fix" }];
   const stage = { deployment: "d", nodes: ["self"] };
-  const definition = { checks };
+  const definition = { checks, timing: { type: "every", everyMs: 60_000 } };
   const version = { hash: "new" };
   const schedule = {
     name: "app",
