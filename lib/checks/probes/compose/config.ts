@@ -178,7 +178,9 @@ export async function hashServices(
     const dependencies = Object.entries(service.depends_on ?? {})
       .filter(([on]) => on in config.services && find(name)?.dependencies.includes(on));
     const namespaces = NAMESPACES.flatMap((field) => {
-      const joined = find(findJoined(service[field], "service") ?? "");
+      const all = containers.filter((it) => it.service === findJoined(service[field], "service"));
+      // Compose has chosen one of several replicas.
+      const joined = all.find(({ id }) => find(name)?.joins.includes(id)) ?? all[0];
       return joined ? [[field, `container:${joined.id}`]] : [];
     });
     const volumes_from = service.volumes_from?.map((entry) => {
