@@ -26,12 +26,13 @@ const EXECUTABLE = {
 const UNIT_PROCESSES = 2;
 const SEEDS_PER_JOB = 25;
 /**
- * The most costly groups of files, as the end of `.ci/run` lists them. They start first, since one that starts last
+ * The most costly files and groups of files, as the end of `.ci/run` lists them. They start first, since one that starts last
  * would leave the other cores idle.
  */
 const CPU_SECONDS: Readonly<Record<string, number>> = {
-  "tests/sim/operations/deploy_model": 500,
+  "tests/sim/operations/deploy_model/stored_stories_long_test.ts": 300,
   "tests/sim/operations/deploys": 250,
+  "tests/sim/operations/deploy_model": 200,
   "tests/sim/monitoring/alerts": 140,
   "tests/sim/monitoring/alert_model": 110,
   "tests/sim/operations/schedules": 100,
@@ -104,7 +105,7 @@ export function makeFileJobs(paths: readonly string[], percent: number): TestJob
 /** Tests that start no daemon share a few processes, unless they are costly. Any other file has its own. */
 function chooseProcess(path: string, index: number): string {
   const tier = chooseTier(path);
-  if (tier === "full") return path;
+  if (tier === "full" || path in CPU_SECONDS) return path;
   if (isUnitTest(path)) return `${tier} unit tests ${index % UNIT_PROCESSES + 1}`;
   if (isVirtual(path)) return dirname(path);
   return tier === "quick" && !isWithin(path, ["tests/e2e"]) ? "project tests" : path;
