@@ -8,6 +8,7 @@ import type { Records } from "../../base/platform/records.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
 import type { HistoryEvent, HistoryQuery } from "../../model/views/fleet_model.ts";
 import { cutResult, EVENT } from "./codec.ts";
+import type { CrashStore } from "./crash_store.ts";
 import { type EventsPage, type EventsRequest, PAGE_MAX_BYTES } from "./methods.ts";
 
 /** How long an event is kept. */
@@ -18,18 +19,22 @@ export const HISTORY_MAX_EVENTS = 10_000;
 const OUTPUT_MAX_BYTES = 4 * 1024;
 /** Events that are read from the disk at once. */
 const SCAN_EVENTS = 500;
+/** The pages of crashes come first. Their `before` is this number plus a Unix time. */
+const CRASH_PAGES = 2 ** 50;
 
 /** A log of numbered events, bounded by age and by number. */
 export class EventLog {
   readonly #records: Records;
   readonly #clock: Clock;
   readonly #self: string;
+  readonly #crashes: CrashStore | undefined;
   /** The Unix time at which the monotonic clock was 0, as of the start. */
   readonly #epochMs: number;
   #next: number;
 
   /** Raises `StoreError`. */
-  constructor(records: Records, clock: Clock, self: string) {
+  constructor(records: Records, clock: Clock, self: string, crashes?: CrashStore) {
+    this.#crashes = crashes;
     this.#self = self;
     this.#records = records;
     this.#clock = clock;
@@ -38,8 +43,9 @@ export class EventLog {
     this.#next = last === undefined ? 0 : Number(last[0]) + 1;
   }
 
-  /** Adds an event, without waiting for the disk. */
+  /** Adds an event, without waiting for the disk. A crash replaces the event with the same `crashKey`. */
   append(event: HistoryEvent): void {
+    if (event.type === "crash") return this.#crashes?.put(event);
     const number = this.#next++;
     void this.#records.put(keyOf(number), encodeMessage(EVENT, cutEvent(event)), { lazy: true });
     if (number < HISTORY_MAX_EVENTS) return;
@@ -51,6 +57,7 @@ export class EventLog {
     // A clock that has jumped ahead must not evict the whole history.
     const nowMs = Math.min(this.#clock.wallMs(), this.#epochMs + this.#clock.nowMs());
     const oldestMs = nowMs - HISTORY_KEPT_MS;
+    this.#crashes?.prune(oldestMs);
     const oldest = this.#records.list({ limit: SCAN_EVENTS });
     const kept = oldest.findIndex(([, bytes]) => (tryDecode(EVENT, bytes)?.atMs ?? 0) >= oldestMs);
     const last = kept < 0 ? oldest.at(-1) : oldest[kept - 1];
@@ -58,9 +65,23 @@ export class EventLog {
   }
 
   /** One page of the events that a query selects, the newest first. Raises `StoreError`. */
-  page({ query, before = this.#next, all }: EventsRequest): EventsPage {
-    const { untilMs = Infinity } = query;
+  page({ query, before = Infinity, all }: EventsRequest): EventsPage {
     const sinceMs = Math.max(query.sinceMs, this.#clock.wallMs() - HISTORY_KEPT_MS);
+    const kept = { ...query, sinceMs };
+    const crashes = query.crashes && before >= CRASH_PAGES
+      ? this.#crashes?.page(
+        Math.min(before - CRASH_PAGES, query.untilMs ?? Infinity),
+        (event) => event.lastAtMs >= sinceMs && isSelected(event, query),
+      )
+      : undefined;
+    const { events = [], nextMs } = crashes ?? {};
+    if (nextMs !== undefined) return { events, next: CRASH_PAGES + nextMs };
+    const rest = this.#pageOfOthers({ query: kept, before: Math.min(before, this.#next), all });
+    return { ...rest, events: [...events, ...rest.events] };
+  }
+
+  #pageOfOthers({ query, before, all }: EventsRequest & { readonly before: number }): EventsPage {
+    const { sinceMs, untilMs = Infinity } = query;
     const scanned = this.#records.list({
       before: keyOf(before),
       reverse: true,
@@ -110,6 +131,6 @@ function isSelected(event: HistoryEvent, query: HistoryQuery): boolean {
   }
   if (check === undefined) return true;
   if (event.type === "member") return false;
-  const { schedule, result } = event;
-  return [result.check, schedule, `${schedule}/${result.check}`].includes(check);
+  const name = event.type === "crash" ? event.check : event.result.check;
+  return [name, event.schedule, `${event.schedule}/${name}`].includes(check);
 }

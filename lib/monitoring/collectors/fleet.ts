@@ -55,6 +55,7 @@ import { SUMMARY } from "./codec.ts";
 import { Collector } from "./collector.ts";
 import { CollectorChoice } from "./collector_choice.ts";
 import { OwnJobs, OwnRollouts } from "./compared_values.ts";
+import { CrashStore } from "./crash_store.ts";
 import { CrashLoops } from "./crash_loops.ts";
 import { checksPage, Details, fetchChecks } from "./details.ts";
 import { Detour } from "./detour.ts";
@@ -157,7 +158,8 @@ export class Fleet implements FleetView {
     this.#absences = new MemberAbsences(peers, clock);
     const timers = new TimerSet(options.timers);
     this.#timers = timers;
-    this.#log = new EventLog(records("fleet.history"), clock, name);
+    const crashes = new CrashStore(records("fleet.crash_events"));
+    this.#log = new EventLog(records("fleet.history"), clock, name, crashes);
     this.#own = new OwnChecks({
       self: name,
       records: records("fleet.runs"),

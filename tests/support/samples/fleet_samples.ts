@@ -54,6 +54,10 @@ export const EVENT_SAMPLES: readonly HistoryEvent[] = [
   { type: "change", atMs: 8_000, node: "a", schedule: "base", result },
   { type: "member", atMs: 9_000, node: "b", change: "failed", seenBy: ["a"] },
   { type: "batch_control", atMs: 9_500, node: "a", batchId: "B", change: "paused", token: "ci" },
+  {
+    ...{ type: "crash", atMs: 9_600, node: "a", schedule: "base", check: "runs" },
+    ...{ workload: "shop.service", count: 2, lastAtMs: 9_700, exitCode: 37, log: "no column\n" },
+  },
 ];
 
 /** A query with all its fields. */

@@ -164,7 +164,7 @@ export async function readTimeline(
   const period = periodOf(context.clock.wallMs(), since, until);
   // Scripts from before `-timeline` expect only events of checks and members.
   const timeline = context.settings.timeline || context.settings.output === "text";
-  const kinds = { edits: timeline, controls: timeline, timeline };
+  const kinds = { edits: timeline, controls: timeline, crashes: timeline, timeline };
   const query = { ...period, ...kinds, nodes, ...(check && { check }) };
   const api = apiOf(context);
   const [events, batches] = await Promise.all([api.history(query), api.batchesSince(query)]);

@@ -225,7 +225,8 @@ export async function history(
   { since, until, limit, nodes, check, timeline, fold }: Query,
 ): Promise<HistoryRecord> {
   const period = readPeriod(client, { since, until });
-  const query = { ...period, edits: timeline, controls: timeline, timeline, nodes, check };
+  const kinds = { edits: timeline, controls: timeline, crashes: timeline, timeline };
+  const query = { ...period, ...kinds, nodes, check };
   const [events, batches] = await Promise.all([client.history(query), client.batchesSince(query)]);
   const found = timelineOf(events, batches, { ...period, limit });
   // Reject unknown names only if nothing was found, because a forgotten member may still have events. Edits

@@ -2,6 +2,7 @@
  * The JSON records of the status and the history of the fleet.
  * @module
  */
+import { describeCrash } from "../crash.ts";
 import { isTooOld } from "../../../base/features.ts";
 import type { CheckResult } from "../../check.ts";
 import { listAwaited } from "../fleet/awaited_runs.ts";
@@ -153,7 +154,8 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly rolled_back?: boolean;
   /**
    * The kind of event. An event about a check is `change`, `flapping`, `held` (its repair is blocked) or
-   * `repair`. An event about a member is `member`. With `-timeline` there are four more: `edit` is a change
+   * `repair`. An event about a member is `member`. With `-timeline` there are five more: `crash` is a crash
+   * or a crash loop of a service or a container that a check names. `edit` is a change
    * of a schedule or silence, and `edit_lost` is a change of a schedule that a concurrent change has
    * overridden. `batch` has the verdict of a batch in `status`, and its command in `reason`. `batch_control`
    * is a pause, a resumption or a cancellation of a batch.
@@ -168,6 +170,20 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly change?: string;
   /** For a `member` event: the members that recorded it. */
   readonly seen_by?: readonly string[];
+  /** For a `crash`: what has crashed, such as `shop.service` or `container shop-web-1`. */
+  readonly workload?: string;
+  /** For a `crash`: the number of crashes. In a crash loop, `at` is the time of the first. */
+  readonly count?: Integer;
+  /** For a `crash`: the time of the last crash, which `exit_code`, `signal`, `out_of_memory` and `log` describe. */
+  readonly last_at?: Time;
+  /** For a `crash`: the exit code. Absent after a signal, and if the supervisor no longer knew it. */
+  readonly exit_code?: Integer;
+  /** For a `crash`: the signal that has ended the process, such as `SIGSEGV`. */
+  readonly signal?: string;
+  /** For a `crash`: true if the process was killed for lack of memory. */
+  readonly out_of_memory?: boolean;
+  /** For a `crash`: its last 20 lines, with secrets redacted. Roles other than `admin` get a notice instead. */
+  readonly log?: string;
   /** For an `edit`: the kind of object that has changed. */
   readonly subject?: "schedule" | "silence";
   /** For an `edit`: the name of the schedule, or the id of the silence. */
@@ -349,6 +365,12 @@ export function eventRecord(event: TimelineEvent): HistoryEventRecord {
   const head = { at: isoTime(event.atMs), node: event.node, event: event.type };
   if (event.type === "edit_lost") {
     return { ...head, schedule: event.schedule, reason: event.reason };
+  }
+  if (event.type === "crash") {
+    const { schedule, check, workload, count, signal, log } = event;
+    const what = { schedule, check, reason: describeCrash(event), workload, count };
+    const end = { exit_code: event.exitCode, signal, out_of_memory: event.isOutOfMemory ?? false };
+    return { ...head, ...what, last_at: isoTime(event.lastAtMs), ...end, log };
   }
   if (event.type === "batch_control") {
     const { batchId: batch, change, token, atMs } = event;

@@ -7,6 +7,7 @@ import { type CheckResult, isSuccess } from "../../check.ts";
 import { printable } from "../../../base/printable.ts";
 import { reasonText } from "../findings.ts";
 import { authorText, editLabel, findSilenceEdit } from "../author.ts";
+import { describeCrash } from "../crash.ts";
 import { eventRecord } from "../records/fleet_records.ts";
 import { listedVerdict } from "../verdict.ts";
 import { batchSubject, describeReach, editText, findInterruption } from "../timeline.ts";
@@ -65,7 +66,7 @@ interface Row {
   readonly cells: readonly Cell[];
 }
 
-/** A row for each event, the oldest first; with `verbose`, then the output of the repairs. */
+/** A row for each event, the oldest first; with `verbose`, then the output of repairs and crashes. */
 export function historyText(events: readonly TimelineEvent[], options: HistoryTextOptions): string {
   if (events.length === 0) return "no events\n";
   if (isForScreen(options)) return historyOnScreen(events, options);
@@ -197,6 +198,13 @@ function cellsOf(event: TimelineEvent, { terminal, ...whole }: CellLayout): Cell
       { text: printableCell(seen, whole) },
     ];
   }
+  if (event.type === "crash") {
+    return [
+      { text: printableCell(`${event.schedule}/${event.check}`, whole) },
+      { text: "crashed", style: "red" },
+      { text: printableCell(describeCrash(event), whole) },
+    ];
+  }
   if (event.type === "edit_lost") {
     const reason = { text: printableCell(event.reason, whole) };
     return [{ text: event.schedule }, { text: "edit lost", style: "yellow" }, reason];
@@ -298,11 +306,17 @@ function actionText({ action }: CheckResult, terminal = false): string {
 }
 
 function outputOf(event: TimelineEvent): string {
+  if (event.type === "crash") return event.log ?? "";
   if (event.type !== "repair") return "";
   return wholeOutput(event.result.action ?? { output: "" }) + (event.result.validateOutput ?? "");
 }
 
 function outputBlock({ first, nodes }: Row, { terminal, columns }: TextOptions): string {
+  if (first.type === "crash" && first.log) {
+    const head = `crash of ${printable(first.workload)} on ${foldNames(nodes).join(", ")} ` +
+      `at ${timeText(first.lastAtMs)}, last lines:`;
+    return blockOf(head, linesOf(first.log, terminal), { columns });
+  }
   if (first.type !== "repair" || outputOf(first) === "") return "";
   const { schedule, atMs, result: { check, action } } = first;
   const head = `repair of ${printable(`${schedule}/${check}`)} on ${foldNames(nodes).join(", ")} ` +

@@ -56,6 +56,7 @@ export function eventLabel(
     }
     return { tone: hasFailed ? "fail" : "edit", label: `${change}${hasFailed ? " failed" : ""}` };
   }
+  if (event === "crash") return { tone: "fail", label: "crashed" };
   if (event === "edit_lost") return { tone: "warning", label: "edit lost" };
   const label = labelCheckEvent(record);
   const tone = checkEventTone(record, label);
@@ -129,7 +130,9 @@ export function periodsOf(
   };
   const isNew = (node: string, subject: string) => !latest.has(JSON.stringify([node, subject]));
   for (const event of events) {
-    if (event.event !== "member" && event.check === undefined) continue;
+    if (event.event === "crash" || (event.event !== "member" && event.check === undefined)) {
+      continue;
+    }
     const { node } = event;
     const atMs = Date.parse(event.at);
     const isMember = event.event === "member";
