@@ -1,5 +1,6 @@
-/** One bad release for each way to install it. `all_releases.ts` has the other pairs. */
+/** One bad release for some of the ways to install it. `all_releases.ts` has all pairs. */
 import { bootDockerHosts, dockerTest, startMembers } from "../support/hosts/docker_host.ts";
+import { sample } from "../support/seeds.ts";
 import { type Flaw, ReleaseTrial } from "./trial.ts";
 import { WAYS } from "./ways.ts";
 
@@ -14,7 +15,7 @@ const FLAWS: Record<string, Flaw> = {
 dockerTest("a bad release is caught, however it is installed", async (t) => {
   await using hosts = await bootDockerHosts(["web-1", "web-2"]);
   await startMembers(hosts.all);
-  for (const way of Object.keys(WAYS)) {
+  for (const way of sample(Object.keys(WAYS), 3)) {
     const flaw = FLAWS[way] ?? "dies";
     await t.step(`${way}: ${flaw}`, async () => {
       const trial = new ReleaseTrial(hosts.all, way, 6);

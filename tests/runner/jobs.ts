@@ -30,10 +30,10 @@ const SEEDS_PER_JOB = 25;
  * would leave the other cores idle.
  */
 const CPU_SECONDS: Readonly<Record<string, number>> = {
-  "tests/sim/operations/deploy_model/stored_stories_long_test.ts": 300,
   "tests/sim/operations/deploys": 250,
-  "tests/sim/operations/deploy_model": 200,
   "tests/sim/monitoring/alerts": 140,
+  "tests/sim/operations/deploy_model/stored_stories_long_test.ts": 120,
+  "tests/sim/operations/deploy_model": 120,
   "tests/sim/monitoring/alert_model": 110,
   "tests/sim/operations/schedules": 100,
   "tests/sim/checks/change_model": 50,

@@ -22,8 +22,8 @@ export function seeds(count: number): number[] {
   return Array.from({ length: scaleCount(count) }, (_, index) => index + 1);
 }
 
-/** The same share of a list of inputs, spread evenly. */
-export function sample<T>(inputs: readonly T[]): T[] {
-  const length = scaleCount(inputs.length);
+/** The same share of a list of inputs, but at least `least` of them, spread evenly. */
+export function sample<T>(inputs: readonly T[], least = 1): T[] {
+  const length = Math.min(inputs.length, Math.max(least, scaleCount(inputs.length)));
   return inputs.filter((_, index) => index * length % inputs.length < length);
 }

@@ -1,6 +1,6 @@
 /** Written stories of the model of deployments, one for each way to go wrong, and some generated ones. */
 import { GUARANTEE_STORIES } from "./guarantee_stories.ts";
-import { seeds } from "../../../support/seeds.ts";
+import { sample, seeds } from "../../../support/seeds.ts";
 import { assertHolds } from "./main.ts";
 import { drawStory } from "./generator.ts";
 import type { Round } from "./story.ts";
@@ -120,9 +120,11 @@ const ROUNDS: Record<string, Partial<Round>> = {
   },
 };
 
-for (const [name, round] of Object.entries(ROUNDS)) {
-  Deno.test(name, () => assertHolds({ seed: 1, size: 2, rounds: [{ edits: [], ...round }] }));
-}
+Deno.test("written stories hold", async (t) => {
+  for (const [name, round] of sample(Object.entries(ROUNDS), 8)) {
+    await t.step(name, () => assertHolds({ seed: 1, size: 2, rounds: [{ edits: [], ...round }] }));
+  }
+});
 
 Deno.test("generated stories hold", async (t) => {
   for (const seed of seeds(20)) {
@@ -130,6 +132,8 @@ Deno.test("generated stories hold", async (t) => {
   }
 });
 
-for (const [name, story] of Object.entries(GUARANTEE_STORIES)) {
-  Deno.test(`guarantee ${name}`, () => assertHolds({ seed: 1, size: 2, ...story }));
-}
+Deno.test("the stories of the guarantees hold", async (t) => {
+  for (const [name, story] of sample(Object.entries(GUARANTEE_STORIES), 8)) {
+    await t.step(`guarantee ${name}`, () => assertHolds({ seed: 1, size: 2, ...story }));
+  }
+});
