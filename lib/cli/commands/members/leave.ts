@@ -74,11 +74,12 @@ export async function leave(context: ContextOf<"leave">): Promise<number> {
   return EXIT_CODE.unanswered;
 }
 
-/** Raises `UsageError` if `-server` names another daemon on this host than that of the service. */
+/** Raises `UsageError` unless `-server` is known to name the daemon of this host's service. */
 async function requireOwnDaemon(context: ContextOf<"leave">): Promise<void> {
   const { server, namesServer } = context.settings;
-  const own = namesServer && await configuration().catch(() => undefined);
-  if (!own || own.settings.clientBind?.port === server.port) return;
+  if (!namesServer) return;
+  const own = await configuration();
+  if (own.settings.clientBind?.port === server.port) return;
   const { name } = (await apiOf(context).members()).find(({ self }) => self)!;
   const ownName = await configuredNodeName(own);
   if (name === ownName) return;
