@@ -267,6 +267,22 @@ Deno.test("the cause of a drain or of a deployment says how an action has ended,
   });
 });
 
+Deno.test("the output of a plugin is hidden, however it begins, also in the cause of a drain", () => {
+  for (const reason of ["CRITICAL hunter2", '"db": status hunter2', "the command: value hunter2"]) {
+    const output = { text: reason, droppedBytes: 0, status: 2 };
+    const result = { check: "command", outcome: { status: "fail", reason }, output };
+    const drain = { failure: `roll-out 1 failed: ${describeFailure(result)}` };
+    const replies = [
+      { type: "history", events: [{ result }] },
+      { type: "status", members: [{ drain }] },
+    ];
+    for (const reply of replies) {
+      assertMatch(JSON.stringify(reply), /hunter2/);
+      assertNotMatch(JSON.stringify(new ReplyFilter().apply(reply)), /hunter2/);
+    }
+  }
+});
+
 Deno.test("the reason why a roll-out has paused quotes no file", () => {
   const rollout = { objection: 'no longer passes: a: /f: content is "hunter2", expected "x"' };
   assertEquals(new ReplyFilter().apply({ type: "state", state: { rollout } }).state.rollout, {
