@@ -2,7 +2,7 @@
  * Trials of the check type `compose` with a service that has `start-first`.
  * @module
  */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { writeFile } from "../../support/hosts/docker_host.ts";
 import { eventually } from "../../support/process.ts";
 import { managed, shop, type TestProject } from "./project.ts";
@@ -109,7 +109,10 @@ export const START_FIRST_TRIALS: Record<string, (project: TestProject) => Promis
       networks: { front: { name: "front", external: true } },
     });
     await host.sh("docker network create --internal front");
-    await project.release(joining("shop:1"));
+    // It keeps its port open after SIGTERM, with a page that shows each request that it still gets.
+    const stop = "echo stopping >/www/index.html; sleep 3; exit 0";
+    const command = ["sh", "-c", `trap '${stop}' TERM; httpd -f -p 80 -h /www & wait`];
+    await project.release(joining("shop:1", { command }));
     await host.sh(`docker run -d --init --name asker --network front shop:1 \\
       sh -c 'while usleep 100000; do wget -qO- site 2>&1; done'`);
     const listPages = () => host.sh("docker logs asker | sort -u");
@@ -122,6 +125,7 @@ export const START_FIRST_TRIALS: Record<string, (project: TestProject) => Promis
       await host.sh("docker exec asker sh -c 'wget -qO- site; wget -qO- web'"),
       "two\ntwo",
     );
+    assertNotMatch(await listPages(), /stopping/);
     await project.expect(/^pass/);
     const plan = await project.release(joining("shop:1", {}, "frnt"), { flags: "-dry-run" });
     assertMatch(plan.all, /refused.*it must name one of two or more networks of the service/);

@@ -185,18 +185,26 @@ for service; do
 done | xargs -r docker stop`,
 };
 
+/** A template of `docker inspect` that prints `NAMESPACE,IPV4,IPV6,NETWORK` for each network of a container. */
+const ADDRESSES = "{{range $name, $it := .NetworkSettings.Networks}}" +
+  "{{$.NetworkSettings.SandboxKey}},{{$it.IPAddress}},{{$it.GlobalIPv6Address}},{{println $name}}{{end}}";
+
 /**
  * Waits until the containers of the service `$3` are healthy, apart from the old ones `$4`, and then stops and removes
  * those. Without a health check, they must run for three seconds. If one fails, the new ones are removed instead,
- * apart from `$5`. `$6` is set if the service may restart. Any further arguments are those of `docker network connect`
- * for each new container, once all are healthy.
+ * apart from `$5`. `$6` is set if the service may restart. The new containers join the network `$7`, if that is set,
+ * once all are healthy, with the flags that follow.
+ *
+ * A server that closes its port resets the connections that it has not accepted yet, and no proxy repeats a POST after
+ * that. Leaving the network would cut the open requests off. So the old containers first refuse new connections from
+ * it, by a rule in their own network namespaces. Without access to those, as with rootless Docker, they just stop.
  */
 const SWITCH = {
   name: "switch-containers",
   text: `${ENTER_PROJECT}
 ${LIST}
-service=$1 old=$2 kept=$3 may_restart=$4
-shift 4
+service=$1 old=$2 kept=$3 may_restart=$4 network=$5
+shift 5
 others() { for id in $all; do case " $1 " in *" $id "*) ;; *) echo "$id" ;; esac; done; }
 all=$(list -a --no-trunc --filter "label=${LABEL}.service=$service") || exit
 new=$(others "$old $kept")
@@ -222,13 +230,24 @@ for id in $(others "$old"); do
     give_up "$fault" "$(docker logs --tail 15 "$id" 2>&1)"
   done
 done
-[ $# = 0 ] || for id in $new; do
-  said=$(docker network connect "$@" "$id" 2>&1) || give_up 'cannot join its network' "$said"
+[ -z "$network" ] || for id in $new; do
+  said=$(docker network connect "$@" -- "$network" "$id" 2>&1) || give_up 'cannot join its network' "$said"
 done
 for id in $old; do
   name=$(docker inspect -f '{{.Name}}' "$id") || exit
   case $name in *${RETIRING}) ;; *) docker rename "$id" "\${name#/}${RETIRING}" || exit ;; esac
 done
+refuse() {
+  [ -z "$2" ] || nsenter --net="$namespace" "$1" -w 5 -I INPUT ! -i lo -d "$2" -p tcp --syn \\
+    -j REJECT --reject-with tcp-reset 2>/dev/null
+}
+if [ -n "$network" ] && [ -n "$old" ]; then
+  printf '%s\\n' "$old" | xargs docker inspect -f '${ADDRESSES}' |
+    while IFS=, read -r namespace ipv4 ipv6 name; do
+      [ "$name" != "$network" ] || { refuse iptables "$ipv4"; refuse ip6tables "$ipv6"; }
+    done
+  sleep 1
+fi
 printf '%s\\n' "$old" | xargs -r docker stop >/dev/null || exit
 printf '%s\\n' "$old" | xargs -r docker rm --force >/dev/null`,
 };
@@ -369,7 +388,7 @@ export function switchProgram(
   late: LateNetwork | undefined,
 ): ProgramOperation {
   const mayRestart = spec.restarting.includes(service) ? "1" : "";
-  const joining = late ? [...late.aliases.map((it) => `--alias=${it}`), "--", late.name] : [];
+  const joining = late ? [late.name, ...late.aliases.map((it) => `--alias=${it}`)] : [""];
   const args = [service, old.join(" "), kept.join(" "), mayRestart, ...joining];
   return { kind: "run", script: SWITCH, command: [findFolder(spec), config.name, ...args] };
 }
