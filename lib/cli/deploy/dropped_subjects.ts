@@ -6,6 +6,7 @@ import { sortNames } from "../../model/views/name_list.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import type { LeftBehindRecord } from "../../model/views/records/plan_records.ts";
 import { listDropped } from "../commands/schedules/schedule_plan.ts";
+import { purges } from "../left_behind.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { fillPath, withoutPurge } from "../../checks/rewrites.ts";
 import { listSubjects, restoresOriginal } from "../../checks/repairs/traits.ts";
@@ -35,14 +36,27 @@ export function listUnmanaged(
   });
 }
 
-/**
- * The unmanaged files that the `purge` of another schedule will remove. The dry runs cannot show that yet.
- */
-export function listPurgedByOthers({ plan }: SchedulePreview): LeftBehindRecord[] {
-  if (!plan.otherChecks?.some(isPurging)) return [];
+/** An unmanaged file that the `purge` of another schedule will remove. */
+export interface PurgedFile extends LeftBehindRecord {
+  /** The name of the purging check, if it has an action. */
+  readonly actingCheck?: string;
+  /** The checks on which the file's check depends. Such a file can be the mark by which the action cleans up. */
+  readonly marked: readonly string[];
+}
+
+/** What other schedules will purge. The dry runs cannot show that yet. */
+export function listPurgedByOthers({ plan }: SchedulePreview): PurgedFile[] {
+  const purging = plan.otherChecks?.filter(isPurging) ?? [];
+  if (purging.length === 0) return [];
   const staying = new Set(listDropped(plan).map(({ subject }) => subject));
-  const otherChecks = plan.otherChecks.map(withoutPurge);
-  return listDropped({ ...plan, otherChecks }).filter(({ subject }) => !staying.has(subject));
+  const otherChecks = plan.otherChecks!.map(withoutPurge);
+  const purged = listDropped({ ...plan, otherChecks }).filter((it) => !staying.has(it.subject));
+  return purged.map((file) => {
+    const acting = purging.find((it) => it.action !== undefined && purges(it, file.subject));
+    if (!acting) return { ...file, marked: [] };
+    const own = plan.versions.present?.checks.find(({ name }) => name === file.check);
+    return { ...file, actingCheck: acting.name, marked: own?.dependsOn ?? [] };
+  });
 }
 
 /** Leaves out the members on which a rollback restores the file. */

@@ -282,6 +282,29 @@ function describeStaleUsers(
 const PLACEHOLDERS_NOTE =
   "an unfinished deploy has exempted files of other schedules from a purge; that exemption ends";
 
+/** The notes on what a schedule no longer manages. A plan cannot know what the action after a purge removes. */
+function describeDropped(
+  { left_behind: left }: PlannedScheduleRecord,
+  preview: SchedulePreview,
+  options: PlanTextOptions,
+): string[] {
+  const purged = listPurgedByOthers(preview);
+  const marked = new Set(purged.flatMap((it) => it.marked));
+  return [
+    ...left.map(({ subject, check, nodes }) => {
+      const item = `${subject} (check ${check})`;
+      if (nodes) return `left behind, unmanaged on ${listNames(nodes, options)}: ${item}`;
+      return marked.has(check)
+        ? `no longer managed, and an action below may remove it: ${item}`
+        : `left behind, unmanaged: ${item}`;
+    }),
+    ...purged.map(({ subject, check, actingCheck }) =>
+      `another schedule will purge ${subject} (check ${check})` +
+      (actingCheck === undefined ? "" : `, then run the action of "${actingCheck}"`)
+    ),
+  ];
+}
+
 function scheduleText(
   record: PlannedScheduleRecord,
   preview: SchedulePreview,
@@ -297,12 +320,7 @@ function scheduleText(
   const notes = [
     ...own.length < record.differences.length ? [PLACEHOLDERS_NOTE] : [],
     ...(record.kept_variables ?? []).map(describeKeptVariable),
-    ...record.left_behind.map(({ subject, check, nodes }) =>
-      `left behind, unmanaged${nodes ? ` on ${names(nodes)}` : ""}: ${subject} (check ${check})`
-    ),
-    ...listPurgedByOthers(preview).map(({ subject, check }) =>
-      `another schedule will purge ${subject} (check ${check})`
-    ),
+    ...describeDropped(record, preview, options),
     ...unreached.length > 0
       ? [`${options.terminal ? DOWN : "unreachable"}: ${names(unreached)}`]
       : [],

@@ -105,6 +105,27 @@ Deno.test("a file that moves to a later schedule is not purged, also if that sch
   await run("plan fleet.json -strict");
 });
 
+Deno.test("a plan does not promise that an item stays if the purge of its mark has an action", async () => {
+  using lab = await startHosts(1);
+  const { files, run } = lab;
+  const [[name, purge]] = Object.entries(PURGE);
+  const outside = (name) => ({ [name]: { ...file("b").b, path: `/srv/${name}` } });
+  files["fleet.json"] = fleetOf({ first: {}, second: {} });
+  files["first.json"] = { ...file("a"), [name]: { ...purge, action: "true" } };
+  files["second.json"] = {
+    ...outside("app"),
+    ...outside("data"),
+    b: { ...file("b").b, depends_on: "app" },
+  };
+  await run("deploy fleet.json");
+  files["fleet.json"] = fleetOf({ first: {} });
+  assertEquals((await run("plan fleet.json -prune")).match(/.*\(check .*/g).sort(), [
+    `  another schedule will purge /srv/shop/b (check b), then run the action of "${name}"`,
+    "  left behind, unmanaged: /srv/data (check data)",
+    "  no longer managed, and an action below may remove it: /srv/app (check app)",
+  ]);
+});
+
 for (const prunes of [false, true]) {
   Deno.test(`a file that one schedule drops is purged by another: prune ${prunes}`, async () => {
     using lab = await startHosts(2);
