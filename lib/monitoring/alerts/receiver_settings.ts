@@ -24,6 +24,7 @@ export const RECEIVER_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 export const DOMAIN_NAME = /^(?:[a-z\d](?:[a-z\d-]*[a-z\d])?\.)+[a-z](?:[a-z\d-]*[a-z\d])?$/i;
 const REPEAT_DEFAULT_MS = 4 * 3_600_000;
 const REPEAT_MIN_MS = 1_000;
+const AFTER_MIN_MS = 1_000;
 const TIMEOUT_MS = { min: 1_000, max: 120_000 };
 const PER_MEMBER_MAX = 100;
 /** The size of the shortest text of a notification. */
@@ -82,6 +83,8 @@ export type Receiver = Destination & {
   readonly severity: Severity;
   /** Time between reminders; 0 if there are none. */
   readonly repeatMs: number;
+  /** How long an alert must be open and unacknowledged before the receiver gets it. */
+  readonly afterMs?: number;
   /** Absent if it gets all alerts. */
   readonly match?: Match;
   /** Whether each alert is a notification of its own. */
@@ -115,7 +118,7 @@ const KEYS: Readonly<Record<ReceiverKind, readonly string[]>> = {
   command: ["repeat", "per_member", "timeout"],
 };
 
-const COMMON_KEYS = ["severity", "match", "deploys", "error_line"];
+const COMMON_KEYS = ["severity", "match", "after", "deploys", "error_line"];
 
 /** The keys that a receiver of any kind may have, beside its name. */
 export const RECEIVER_KEYS: readonly string[] = [...COMMON_KEYS, ...Object.entries(KEYS).flat(2)];
@@ -189,6 +192,7 @@ function parseReceiver(item: Item): Receiver {
     ...parseDestination(kind, item),
     ...("ca_file" in item && { caFile: field(item, "ca_file", parseCaFile) }),
     ...("match" in item && { match: withSource("match", () => parseMatch(item.match)) }),
+    ...("after" in item && { afterMs: parseAfter(item) }),
     ...("deploys" in item && field(item, "deploys", isSummary) && { summarizesDeploys: true }),
     ...("error_line" in item && { getsErrorLines: parseSwitch(item, "error_line") }),
     ...("split" in item && { split: parseSwitch(item, "split") }),
@@ -337,6 +341,18 @@ function parseRepeat(text: string): number {
   const repeatMs = parseDuration(text) ?? 0;
   if (repeatMs >= REPEAT_MIN_MS) return repeatMs;
   throw new UsageError(`bad value ${JSON.stringify(text)}: expected 1s or more, or never`);
+}
+
+function parseAfter({ after, deploys }: Item): number {
+  const afterMs = Math.round((typeof after === "string" && parseDuration(after)) || 0);
+  if (afterMs < AFTER_MIN_MS) {
+    const expected = "expected a duration of 1s or more, such as 15m";
+    throw new UsageError(`after: bad value ${JSON.stringify(after)}: ${expected}`);
+  }
+  if (deploys !== "summary") return afterMs;
+  throw new UsageError(
+    "a receiver with after gets only alerts that stay open, and no summaries: remove deploys",
+  );
 }
 
 function parseTimeout(text: string): number {

@@ -29,6 +29,8 @@ Deno.test("a bad receiver is refused without its secrets", () => {
     [[{ ...HOOK, severty: "critical" }], 'no key "severty": expected severity'],
     [[{ ...HOOK, timeout: "3m" }], "expected a duration from 1s to 2m"],
     [[{ ...HOOK, repeat: "often" }], "expected 1s or more, or never"],
+    [[{ ...HOOK, after: 15 }], "after: bad value 15: expected a duration of 1s or more"],
+    [[{ ...HOOK, after: "15m", deploys: "summary" }], "remove deploys"],
     [[{ ...HOOK, token: "hidden\r\n" }], "token: expected ASCII"],
     [[{ ...HOOK, match: {} }], "match: expected a map with any of schedule, check, target"],
     [[{ ...HOOK, match: { nodes: "a" } }], 'match: unknown key "nodes"'],

@@ -27,6 +27,7 @@ import {
   type VersionAges,
 } from "./comparison.ts";
 import { advance, type DeliveryState, isOwed } from "./deliveries.ts";
+import { type EscalationRules, isPending, openPending } from "./escalation.ts";
 import { listSteadyAgain, markFlapping } from "./flapping.ts";
 import { RECORD_LINES_BYTES, RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet, wasEnded } from "./logged_alerts.ts";
@@ -55,15 +56,15 @@ export interface IncidentChange extends LogEdit {
 }
 
 /** What the changes depend on, beside the alerts. */
-export interface ChangeContext {
+export interface ChangeContext extends EscalationRules {
+  /** The present time, in Unix milliseconds. */
+  readonly wallMs: number;
   readonly observation: Observation;
   readonly ages: VersionAges;
   /** Whether this node has caught up with most members since its start. If not, it closes only what it has sent. */
   readonly isCurrent: boolean;
   /** Whether a member that this node does not hear may send to the receiver too. */
   readonly mayHaveRival?: boolean;
-  /** Whether the receiver gets the beginning and the end of each incident. */
-  readonly sendsEachIncident: boolean;
   /** Whether the receiver gets warnings, such as the log lines that were found during a silence. */
   readonly getsWarnings: boolean;
   /** The changes of the last round that would open incidents, and still wait. */
@@ -93,7 +94,9 @@ export function findIncidentChanges(
     const named = change("immediate", nameCounted(each, context));
     if (named.length > 0) return named;
     const isJoining = joinsQuietly(each, context);
-    const mayClose = knowsLastMessage(each, context);
+    const mayClose = knowsLastMessage(each, context) || each.groups.every(isPending);
+    const open = (alert: ComparedAlert) =>
+      openIncidents(alert, { shares, isJoining }, context).put ?? [];
     // If two changes affect the same incident, the later one wins.
     return [
       ...change("immediate", tidyIncidents(each, context)),
@@ -103,7 +106,7 @@ export function findIncidentChanges(
         // A log line must be reported even if it expires soon, so record it at once and delay its message
         // instead.
         isJoining || isAboutLines(subject, context.observation) ? "immediate" : "opens",
-        openIncidents(each, { shares, isJoining }, context),
+        { put: openPending(each, context, open) },
       ),
     ];
   });
@@ -349,6 +352,10 @@ function closeIncidents(
   for (const group of groups) {
     const { record, resolution, isHeld } = group;
     if (resolution === undefined || (resolution === "below_threshold" && hasUnknown)) continue;
+    if (isPending(group)) {
+      drop.push(record);
+      continue;
+    }
     if (isShared && !isDeliberate(resolution) && record.delivery !== "waiting") continue;
     // Log lines are sent when their suppression ends.
     const owesLines = context.getsWarnings && isOwed(record.delivery) && record.hasLines;

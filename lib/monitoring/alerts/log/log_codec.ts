@@ -79,6 +79,7 @@ const INCIDENT = row<PackedRecord>({
   serial: trailing(SERIAL),
   isFlapping: trailing(boolean),
   sender: trailing(count(2 ** 48)),
+  pendingSinceMs: trailing(TIME),
 });
 
 const MESSAGE = row<MessageRecord>({

@@ -122,12 +122,13 @@ function readAlert(records: AlertRecords): LoggedAlert {
 
 /**
  * Sorts concurrent versions so that the winner is first. An open version wins, because it can be closed
- * again, while a closed one would be forgotten.
+ * again, while a closed one would be forgotten. Of pending versions, the one with the longest wait wins.
  */
 function byPrecedence(a: RecordVersion<IncidentRecord>, b: RecordVersion<IncidentRecord>): number {
   const rank = ({ resolution, delivery }: IncidentRecord) =>
     (resolution === undefined ? 10 : 0) + rankDelivery(delivery);
-  return rank(b.value) - rank(a.value) || b.writer - a.writer || b.counter - a.counter;
+  const waitOrder = (a.value.pendingSinceMs ?? 0) - (b.value.pendingSinceMs ?? 0);
+  return rank(b.value) - rank(a.value) || waitOrder || b.writer - a.writer || b.counter - a.counter;
 }
 
 /**

@@ -68,6 +68,8 @@ export interface IncidentRecord {
   readonly isFlapping?: boolean | undefined;
   /** For `member_failed`: the `hashIncident` of the sender that has reported it. */
   readonly sender?: number | undefined;
+  /** Set while it waits for the receiver's `after`: when that wait began, in Unix milliseconds. */
+  readonly pendingSinceMs?: number | undefined;
   /** The number of its members, and the parts of an `overflow`. An older stored log has only these. */
   readonly count?: number | undefined;
   readonly parts?: readonly number[] | undefined;
@@ -258,7 +260,8 @@ function describeSetState(record: IncidentRecord): string | undefined {
   const { members, delivery, resolution, severity, isTentative, isLate, isFlapping, sender } =
     record;
   const owed = isOwed(delivery) && delivery;
-  return members && [owed, resolution, severity, isTentative, isLate, isFlapping, sender].join();
+  const marks = [isTentative, isLate, isFlapping, sender, record.pendingSinceMs];
+  return members && [owed, resolution, severity, ...marks].join();
 }
 
 function uniteRecords(records: readonly IncidentRecord[]): IncidentRecord {

@@ -238,8 +238,10 @@ export class SharedLog implements VersionAges {
         date(version, version.value.acceptedAtMs, (atMs) => ({ atMs, isInherited: false }));
       }
       for (const version of incidents) {
-        const { resolution, sinceMs, untilMs } = version.value;
-        date(version, resolution ? untilMs : sinceMs, (changedAtMs) => ({ changedAtMs }));
+        const { resolution, sinceMs, pendingSinceMs, untilMs } = version.value;
+        date(version, resolution ? untilMs : pendingSinceMs ?? sinceMs, (changedAtMs) => ({
+          changedAtMs,
+        }));
       }
     }
   }

@@ -11,7 +11,7 @@ import { parseExpression, type TargetExpression } from "../../../model/target_ex
 import type { MemberStatus } from "../../../model/views/fleet_model.ts";
 import { allChecks, type ScheduleInfo } from "../../../model/views/schedule_model.ts";
 import { type Alert, type AlertSubject, narrowAlert } from "../alert.ts";
-import { findRules } from "../kinds.ts";
+import { findRules, isEvent } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
 import { withErrorLine } from "../text/wording.ts";
 
@@ -75,16 +75,20 @@ function matchesCheck(match: Match, schedule: string, check: string): boolean {
  */
 export function selectIncidents(
   whole: Observation,
-  { match, severity, summarizesDeploys, getsErrorLines }: {
+  { match, severity, summarizesDeploys, getsErrorLines, afterMs }: {
     readonly match?: Match | undefined;
     readonly severity: Severity;
     readonly summarizesDeploys?: boolean | undefined;
     readonly getsErrorLines?: boolean | undefined;
+    readonly afterMs?: number | undefined;
   },
   targeted: (name: string) => TargetedMember | undefined,
 ): Observation {
   const worded = getsErrorLines ? { ...whole, alerts: whole.alerts.map(withErrorLines) } : whole;
-  const observed = selectDeployNews(worded, { isSummary: summarizesDeploys === true });
+  // An event never stays open, so it does not escalate.
+  const observed = afterMs === undefined
+    ? selectDeployNews(worded, { isSummary: summarizesDeploys === true })
+    : { ...worded, alerts: worded.alerts.filter((alert) => !isEvent(alert)) };
   const graded = severity === "warning" ? observed : {
     ...observed,
     alerts: observed.alerts.flatMap(withoutWarnings),

@@ -29,6 +29,7 @@ const VERSION = record({
   perMember: optional(count()),
   repeatMs: optional(count()),
   summarizesDeploys: optional(boolean),
+  afterMs: optional(count()),
   /** The node that has published it. */
   node: optional(text({ min: 1, max: NAME_MAX_BYTES })),
 });
@@ -76,7 +77,7 @@ export class ReceiverVersions {
   /** Publishes this node's settings if the other senders should adopt them. Call it in each round. */
   offer(own: Receiver, rank: number | undefined): void {
     const { self, published, isMember } = this.#options;
-    const { name, match, severity, perMember, repeatMs, summarizesDeploys } = own;
+    const { name, match, severity, perMember, repeatMs, summarizesDeploys, afterMs } = own;
     const entry = this.read(name);
     if (this.#writing.has(name)) return;
     if (rank === undefined && entry?.node !== self) return;
@@ -86,6 +87,7 @@ export class ReceiverVersions {
       perMember,
       repeatMs,
       summarizesDeploys,
+      afterMs,
       node: self,
     });
     const present = value.toBase64();
@@ -136,9 +138,9 @@ export class ReceiverVersions {
 
 function follow(own: Receiver, version: ReceiverVersion): AgreedReceiver {
   const { schedule, check, target, node } = version;
-  const { severity = own.severity, repeatMs = own.repeatMs, perMember, summarizesDeploys } = node
-    ? version
-    : own;
+  const agreed = node ? version : own;
+  const { severity = own.severity, repeatMs = own.repeatMs } = agreed;
+  const { perMember, summarizesDeploys, afterMs } = agreed;
   const match = (schedule ?? check ?? target) && { schedule, check, target };
   const encode = (each: Match = {}) => encodeMessage(VERSION, each).toBase64();
   const keys = Object.entries({
@@ -147,6 +149,7 @@ function follow(own: Receiver, version: ReceiverVersion): AgreedReceiver {
     per_member: perMember !== own.perMember,
     deploys: summarizesDeploys !== own.summarizesDeploys,
     repeat: repeatMs !== own.repeatMs,
+    after: afterMs !== own.afterMs,
   }).filter(([, differs]) => differs).map(([key]) => key);
   if (keys.length === 0) return { receiver: own };
   return {
@@ -157,6 +160,7 @@ function follow(own: Receiver, version: ReceiverVersion): AgreedReceiver {
       repeatMs,
       perMember,
       summarizesDeploys,
+      afterMs,
       split: own.split || !!perMember,
     },
     differs:

@@ -25,6 +25,7 @@ import {
 import { isOwed } from "../log/deliveries.ts";
 import { recordAcceptance, recordAttempt, recordUnsent } from "../log/delivery_edits.ts";
 import { defersUpdates, type DueMessage, findDueMessages, findEndMs } from "../log/due_messages.ts";
+import { type EscalationRules, EscalationWaits, withoutPending } from "../log/escalation.ts";
 import { findIncidentChanges, type IncidentChange } from "../log/incident_changes.ts";
 import { lastSerial, type LoggedAlert, readLog } from "../log/logged_alerts.ts";
 import type { LogEdit, NotificationLog } from "../log/notification_log.ts";
@@ -92,6 +93,7 @@ export class Dispatcher {
   readonly #poster: AlertPoster;
   /** How long each change and each message has been due, and how long ago each incident ended. */
   readonly #waits: Record<"changes" | "messages" | "ends", Stopwatches>;
+  readonly #escalation: EscalationWaits;
   #receiver: Receiver;
   #refusals: Refusals;
   #round: SenderRound | undefined;
@@ -127,6 +129,7 @@ export class Dispatcher {
     this.#refusals = new Refusals(host.clock);
     const watch = () => new Stopwatches(host.clock);
     this.#waits = { changes: watch(), messages: watch(), ends: watch() };
+    this.#escalation = new EscalationWaits(host.clock);
   }
 
   get receiver(): Receiver {
@@ -193,8 +196,10 @@ export class Dispatcher {
     if (hasLostPlace && !this.#sendsEachIncident) void this.#log.exchange();
     if (rank !== undefined) this.#actedMs = this.#host.clock.nowMs();
     this.#round = observation && rank !== undefined ? { ...input, observation, rank } : undefined;
-    if (this.#round) this.#recordIncidents(this.#round);
-    else {
+    if (this.#round) {
+      this.#recordIncidents(this.#round);
+      this.#log.edit(this.#escalation.review(this.#compare(this.#round), this.#rules));
+    } else {
       for (const each of [this.#waits.changes, this.#waits.ends]) each.keep([]);
       this.#opening = [];
     }
@@ -228,7 +233,8 @@ export class Dispatcher {
         isCurrent,
         mayHaveRival,
         ages: this.#log,
-        sendsEachIncident: this.#sendsEachIncident,
+        ...this.#rules,
+        wallMs: Math.floor(this.#host.clock.wallMs()),
         getsWarnings: this.#receiver.severity === "warning",
         opening: this.#opening,
         endingSinceMs: (key, group) =>
@@ -276,6 +282,10 @@ export class Dispatcher {
     return this.#receiver.kind === "alertmanager";
   }
 
+  get #rules(): EscalationRules {
+    return { afterMs: this.#receiver.afterMs ?? 0, sendsEachIncident: this.#sendsEachIncident };
+  }
+
   #view(): LogView | undefined {
     const round = this.#round;
     return round && { compared: this.#compare(round), observation: round.observation };
@@ -312,7 +322,7 @@ export class Dispatcher {
       this.#refusals.retrySoon();
     }
     this.#serial = serial;
-    const compared = this.#compare(round);
+    const compared = withoutPending(this.#compare(round));
     const all = findDueMessages(compared, {
       observation: round.observation,
       ages: this.#log,

@@ -26,7 +26,8 @@
  * - members: shutdowns, crashes, boots, `forget`, a new member, and senders that are frozen for a minute
  *   or more
  * - settings: a change to a receiver's `match`, applied to one sender at a time
- * - receivers: three webhooks (plain, with `severity: critical`, and with `per_member`), and Alertmanager
+ * - receivers: three webhooks (plain, with `severity: critical`, and with `per_member`), and Alertmanager;
+ *   from seed 6 on, a fourth webhook with `after`
  *
  * `--size` tests a large cluster without running more daemons. The results of one member are duplicated
  * for all the additional members, and one sender reads that enlarged status. Every step from the status to

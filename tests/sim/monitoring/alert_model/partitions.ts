@@ -104,14 +104,14 @@ function* waitsForMajority(history: AlertHistory): Iterable<Finding> {
 }
 
 function* agreesAfterPartition(history: AlertHistory): Iterable<Finding> {
-  const { subject, members, messages, trace, graceMs } = history;
+  const { receiver: { afterMs = 0 }, subject, members, messages, trace, graceMs } = history;
   if (subject.startsWith("repair")) return;
   for (const atMs of listHealedTimes(trace)) {
     const open = listOpen(messages.filter((it) => it.atMs <= atMs));
     const mayFlap = open.some(({ state }) => state === "flapping");
     const lines = [...members.values()];
     const isDue = lines.some((it) =>
-      it.during(atMs - graceMs, atMs).every(({ is }) => is === "due")
+      it.during(atMs - graceMs - afterMs, atMs).every(({ is }) => is === "due")
     );
     const isOver = lines.every((it) =>
       it.during(atMs - graceMs, atMs).every(({ is }) => is === "over")

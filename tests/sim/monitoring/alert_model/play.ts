@@ -73,7 +73,8 @@ class Player implements Disposable {
   constructor(story: Story) {
     this.#story = story;
     // `per_member` has a bound of 100.
-    this.#receivers = RECEIVERS.filter(({ name }) => story.crowd === 1 || name !== "each");
+    this.#receivers = [...RECEIVERS, ...story.escalation ? [story.escalation] : []]
+      .filter((it) => story.crowd === 1 || !it.perMember || it.isAlertmanager);
     const settings = { notifyWaitMs: story.waitMs, alertLeftAfterMs: story.leftAfterMs };
     this.#world = new DaemonWorld({ seed: story.seed, settings });
   }
@@ -241,9 +242,12 @@ class Player implements Disposable {
 
   #settings(node: string, match?: Match): Partial<DaemonOptions> {
     const { senders, repeatMs } = this.#story;
-    const receivers = this.#receivers.map(({ name, level, perMember, isAlertmanager }) => ({
+    const receivers = this.#receivers.map((
+      { name, level, perMember, isAlertmanager, afterMs },
+    ) => ({
       name,
       match,
+      ...(afterMs && { after: `${afterMs}ms` }),
       ...isAlertmanager ? { alertmanager: ALERTMANAGER } : {
         webhook: WEBHOOK,
         repeat: `${repeatMs}ms`,

@@ -8,12 +8,15 @@
  * 5. No alert stays open, and its end accounts for each member that was reported as down.
  * 6. A lasting problem has reminders, unless it is acknowledged.
  * 7. Flapping is reported, and only if a check flaps or a member's problem keeps returning.
+ * 8. A receiver with `after` gets exactly the alerts that stay open and unacknowledged (`escalation.ts`). The
+ *    other promises apply to the alerts that it gets.
  *
  * The promises predict no times. A sender has one _grace time_ to act on any change, whatever delays
  * it: its waits, a restart or a takeover. Exact times are asserted by written stories.
  * `partitions.ts` has the promises during a partition.
  * @module
  */
+import { escalatesNoRepair, ESCALATION_PROMISES } from "./escalation.ts";
 import { FLAPPING_END_MS, isDivided, listHealedTimes, PARTITION_PROMISES } from "./partitions.ts";
 import { TOGETHER_MS } from "./reading.ts";
 import type { Story } from "./story.ts";
@@ -93,7 +96,7 @@ function checkCourses(courses: readonly Course[], story: Story, trace: Trace): J
     if (promise.startsWith("partition") || !isDivided(trace, atMs)) tested.add(promise);
   };
   for (const { receiver, subject, members: all } of courses) {
-    const promises = subject.startsWith("repair") ? REPAIR_PROMISES : PROBLEM_PROMISES;
+    const promises = listPromises(receiver, subject);
     for (const node of receiver.perMember ? all.keys() : [undefined]) {
       const members = node === undefined ? all : new Map([[node, all.get(node)!]]);
       const messages = trace.messages.filter((it) =>
@@ -144,6 +147,7 @@ function* reportsLastingProblems(history: AlertHistory): Iterable<Finding> {
           .filter((ms) => ms >= fromMs + graceMs && ms < Math.min(untilMs, trace.endMs));
         for (const atMs of times) {
           const open = listOpenAt(history, atMs);
+          if (open.length === 0 && receiver.afterMs) continue;
           const isCritical = line.during(atMs, atMs).some((it) => dueLevel(it) === 2);
           if (!isCritical) history.noteTested("1 a lasting warning is reported", atMs);
           if (level === 2) history.noteTested("1 a lasting failure is reported as critical", atMs);
@@ -296,6 +300,7 @@ function* explainsFlapping(history: AlertHistory): Iterable<Finding> {
     for (const { fromMs, untilMs } of line.spans((it) => isFlapping(it) && needsReminders(it))) {
       const atMs = fromMs + graceMs;
       if (atMs >= Math.min(untilMs, trace.endMs)) continue;
+      if (receiver.afterMs && listOpenAt(history, atMs).length === 0) continue;
       history.noteTested("7 a check that flaps is reported so", atMs);
       if (listOpenAt(history, atMs).some((it) => it.flaps || it.state === "flapping")) continue;
       yield { atMs, node, rule: "a check flaps, and no message says so" };
@@ -459,3 +464,11 @@ const PROBLEM_PROMISES = [
   remindsUnlessAcknowledged,
 ];
 const REPAIR_PROMISES = [reportsRepairs, reportsOnlyRepairs];
+
+function listPromises(
+  { afterMs }: Course["receiver"],
+  subject: string,
+): ((history: AlertHistory) => Iterable<Finding>)[] {
+  if (subject.startsWith("repair")) return afterMs ? [escalatesNoRepair] : REPAIR_PROMISES;
+  return afterMs ? [...PROBLEM_PROMISES, ...ESCALATION_PROMISES] : PROBLEM_PROMISES;
+}

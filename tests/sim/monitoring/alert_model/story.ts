@@ -5,6 +5,7 @@
  */
 import { SeededRandom } from "../../simulator/time.ts";
 import { HEALING_MS } from "./partitions.ts";
+import type { Receiver } from "./trace.ts";
 
 /** The settings and the checks of a schedule. A number of members is a count or a percentage. */
 export interface Version {
@@ -87,6 +88,8 @@ export interface Story {
   readonly waitMs: number;
   readonly repeatMs: number;
   readonly leftAfterMs: number;
+  /** A further receiver, which has `after`. */
+  readonly escalation?: Receiver | undefined;
   readonly schedules: Readonly<Record<string, Version>>;
   readonly steps: readonly Step[];
   /** The time that passes after the last step. */
@@ -171,6 +174,7 @@ export function drawStory(seed: number, options: StoryOptions = {}): Story {
     members,
     senders: size === undefined ? senders : ["n0"],
     crowd,
+    escalation: seed > 5 ? drawEscalation(seed, everyMs) : undefined,
     isSlow: seed % 4 === 1,
     // A crowd has one record for many members, without their words.
     isMeasured: seed % 3 === 0 && crowd === 1,
@@ -185,6 +189,13 @@ export function drawStory(seed: number, options: StoryOptions = {}): Story {
     // Each fourth story lasts until its flapping has ended, which takes 20 runs and 10 minutes.
     restMs: seed % 4 === 0 ? 25 * everyMs + 630_000 : 5 * everyMs,
   };
+}
+
+/** A receiver that waits for two or five runs. */
+function drawEscalation(seed: number, everyMs: number): Receiver {
+  const random = new SeededRandom(`escalation ${seed}`);
+  const afterMs = everyMs * random.pick([2, 5]);
+  return { name: "late", level: random.pick([1, 1, 2]), perMember: random.chance(0.3), afterMs };
 }
 
 /** A failure on all members that is acknowledged for longer than a reminder takes, and then improves on one. */
@@ -235,6 +246,7 @@ function drawPartitions(seed: number, random: SeededRandom): Story {
     members,
     senders: random.chance(0.75) ? members : ["n0", members.at(-1)!],
     crowd: 1,
+    escalation: drawEscalation(seed, 20_000),
     isMeasured: false,
     waitMs: 4_000,
     repeatMs: random.pick([120_000, 4 * 3_600_000]),

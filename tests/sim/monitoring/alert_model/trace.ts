@@ -97,6 +97,8 @@ export interface Receiver {
   readonly perMember: boolean;
   /** It has no reminders and no flapping alerts, and its labels follow the severity both ways. */
   readonly isAlertmanager?: true;
+  /** Its `after`. */
+  readonly afterMs?: number;
 }
 
 /** The receivers of every story. */
