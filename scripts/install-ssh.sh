@@ -10,6 +10,8 @@
 # a file of this machine, such as ~/.ssh/id_ed25519.pub. Run "deno task build" first. A server that has
 # the .deb or the .rpm gets the package of "deno task release" instead, which restarts its daemon.
 #
+# After a join, it runs "gcheck secret send" for the new server alone, or prints that command.
+#
 # The join token and a password for sudo travel on stdin, so no process list and no file shows them.
 set -eu
 
@@ -205,6 +207,20 @@ install_build() {
   fi
 }
 
+# send_secrets: gives the new member on $host the secrets and receivers of its tags
+send_secrets() {
+  name=$(as_root 'gcheck list-members -output jsonl' </dev/null 2>/dev/null |
+    sed -n '/"self":true/s/^{"name":"\([A-Za-z0-9][A-Za-z0-9._-]*\)".*/\1/p' | head -n 1)
+  [ -n "$name" ] || return 0
+  # This succeeds if the member lacks nothing, or the cluster needs no signature.
+  if as_root "gcheck secret send -nodes $name" </dev/null >/dev/null 2>&1; then return; fi
+  # The gcheck of this machine has the signing key. The cluster is that of MEMBER, whichever it uses by default.
+  if command -v gcheck >/dev/null && gcheck secret send -server "ssh://$member" -nodes "$name" </dev/null; then
+    return
+  fi
+  echo "As the last step, give $name its secrets and receivers with: gcheck secret send -nodes $name"
+}
+
 server=${1:-} step=${2:-} member=''
 case $server in
   -h | -help | --help) exec sed -n '2,/^set /s/^# \{0,1\}//p' "$0" ;;
@@ -267,4 +283,8 @@ if [ -z "$keys" ]; then
 else
   printf '%s\n' "$token" "$keys" | as_root "$SAVE_KEYS gcheck $step -trusted-keys \"\$keys\"$flags"
 fi
-[ "$step" = join ] || echo "From this machine, add another server with: $0 HOST join $server [FLAG]..."
+if [ "$step" = join ]; then
+  send_secrets
+else
+  echo "From this machine, add another server with: $0 HOST join $server [FLAG]..."
+fi

@@ -46,6 +46,8 @@ export function isTooOld(
 export const FEATURES = {
   /** Applies the end of a maintenance for some of its members, and so needs no copy for the others. */
   memberEnds: "0.15.0",
+  /** Stores the receivers of `gcheck notify set`. */
+  sharedReceivers: "0.15.0",
 } as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */

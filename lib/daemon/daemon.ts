@@ -53,6 +53,7 @@ import { Stores } from "./stores.ts";
 import { startWatching } from "./watching.ts";
 import type { Artifacts } from "../operations/artifacts/artifacts.ts";
 import { Notices } from "./notices.ts";
+import { ClusterReceivers } from "./receivers.ts";
 
 /** What a daemon needs before it has opened anything. */
 type StartOptions = Pick<Resources, "settings" | "runtime">;
@@ -62,6 +63,7 @@ export class Daemon {
   readonly #core: Core;
   readonly #stores: Stores;
   readonly #notices: Notices;
+  readonly #receivers: ClusterReceivers;
   readonly #runner: Runner;
   readonly #artifacts: Artifacts | undefined;
   readonly #deployments: Deployments;
@@ -229,6 +231,8 @@ export class Daemon {
       bootId: runtime.machine?.bootId,
     });
     this.notifier = notifier;
+    const receivers = new ClusterReceivers(core, stores.secrets.receivers, notifier);
+    this.#receivers = receivers;
 
     // Runs the batches that drain this node. If one fails, the drain stays until `gcheck maintenance end`.
     const guarded = new GuardedRuns({
@@ -276,6 +280,7 @@ export class Daemon {
       fleet,
       silences,
       notifier,
+      receivers,
       tokens,
       artifacts,
       replaced: replacedFiles,
@@ -289,11 +294,12 @@ export class Daemon {
       node.updateFacts(changed);
       stores.keyLists.review();
       stores.secrets.keeper.review();
+      stores.secrets.receivers.keeper.review();
       schedules.refresh();
     });
 
     // All parts exist now. Start to serve, resume the work of the last session, and join the cluster.
-    notifier.configure(settings);
+    receivers.configure(settings);
     trust.logStart();
     this.#serving.serveHttp({ isStopping: () => core.isStopping, isDrained });
     if (resources.agent) void serveAgentCheck(resources.agent, isDrained, runtime.timers);
@@ -329,6 +335,7 @@ export class Daemon {
     const { runs } = this.#batches;
     // First start no further work. The node stays in the cluster, and still answers clients.
     facts.close();
+    this.#receivers.close();
     this.notifier.close();
     this.#ackReviews.close();
     this.#stores.close();
@@ -380,6 +387,7 @@ export class Daemon {
     this.tokens.reconsider();
     this.silences.reconsider();
     this.#stores.secrets.keeper.review();
+    this.#stores.secrets.receivers.keeper.review();
     this.schedules.refresh();
     this.#notices.review();
   }
@@ -401,7 +409,7 @@ export class Daemon {
     tags.configure(settings.tags);
     resources.trust.policy.replace(policy);
     this.cluster.givenName = settings.clusterName;
-    this.notifier.configure(settings);
+    this.#receivers.configure(settings);
     this.#core.publishTags();
     if (applyKeys) this.events.publish({ type: "trust_changed" });
   }

@@ -21,6 +21,7 @@ export const MAP_ORDER: readonly string[] = [
   "tokens",
   // Secrets come before the checks that use them, so that those checks wait for the value.
   "secrets",
+  "receivers",
   // Run requests come before schedules, so that a new member ignores an old request.
   "schedule_runs",
   // A member's return comes before `forgotten`, which would make the node remove that member.

@@ -28,6 +28,7 @@ import type { ReplacedFiles } from "../checks/runner/replaced_files.ts";
 import type { SecretService } from "./api/secret_requests.ts";
 import { serveKeySurvey } from "../operations/security/key_survey.ts";
 import type { Notices } from "./notices.ts";
+import type { ClusterReceivers } from "./receivers.ts";
 
 /** The events that open requests wait for. */
 const REQUEST_EVENTS = ["batch_accepted", "batch_not_stored", "progress", "batch_settled"] as const;
@@ -39,6 +40,7 @@ export interface Served {
   readonly fleet: Fleet;
   readonly silences: Silences;
   readonly notifier: Notifier;
+  readonly receivers: Pick<ClusterReceivers, "test" | "gatherNotices">;
   readonly tokens: Tokens;
   readonly artifacts: ArtifactService;
   readonly replaced: Pick<ReplacedFiles, "list">;
@@ -91,7 +93,7 @@ export class Serving {
       deployments: served.deployments,
       alerts: {
         silences,
-        test: (name) => served.notifier.test(name),
+        test: (name, isShared) => served.receivers.test(name, isShared),
         findUnmatched: (info) => served.notifier.findUnmatched(info),
         listWarnings: () => served.notifier.listWarnings(),
       },
@@ -100,7 +102,9 @@ export class Serving {
       audit: (change) => trust.changeRequested(change),
       fleet: served.deployments.markRollbacks(judgedView(fleet, schedules, silences)),
       listExpired: (target) => core.expired.list(target),
-      gatherNotices: (target) => served.notices.gather(target),
+      gatherNotices: async (target) =>
+        (await Promise.all([served.notices.gather(target), served.receivers.gatherNotices(target)]))
+          .flat(),
       surveyKeys: serveKeySurvey({
         calls,
         peers,

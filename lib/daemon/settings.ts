@@ -50,7 +50,7 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   /** Reads the secrets in those directories. Never rejects. */
   readonly readSecrets?: ReadSecrets;
   /** The values of `gcheck secret set` on the node `name`; undefined without a state directory. */
-  readonly secretStore?: (options: { name: string }) => SecretStore | undefined;
+  readonly secretStore?: (options: { name: string; folder?: string }) => SecretStore | undefined;
   /** For the measured values of the node `name`; undefined without a state directory. */
   readonly graphStore?: (options: { name: string }) => OpenGraphStore | undefined;
   /** The absolute paths of the daemon's keys, tokens, configuration, secrets and state. */

@@ -90,6 +90,7 @@ export class Stores {
     this.silences.close();
     this.keyLists.close();
     this.secrets.keeper.close();
+    this.secrets.receivers.keeper.close();
     this.#bootTimers.close();
   }
 }

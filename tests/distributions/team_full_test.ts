@@ -105,10 +105,9 @@ Deno.test(`a team changes its keys, and nothing stops${missing ? ` (needs ${miss
     const said = await must(PROJECT, `${join} ~/fleet/operators.old`);
     assertMatch(
       said,
-      /warning: secret db on web-3: lacks .*"gcheck secret set db -target 'role=web'/,
+      /warning: secret db on web-3: lacks .*"gcheck secret send[^]*secret db sent again, version 1: on 1 of 1/,
     );
     assertNotMatch(said, /trusted|accepted/);
-    await must("/", "echo hunter2 | gcheck secret set db -target role=web");
     await assertRuns([web, down, late]);
     assertEquals(await Promise.all(members.map(listKeys)), Array(4).fill("ci"));
   });
@@ -145,7 +144,6 @@ Deno.test(`a team changes its keys, and nothing stops${missing ? ` (needs ${miss
       PROJECT,
       "scripts/install-ssh.sh web-3 join web-1 -node-name web-4 -tags role=web -trusted-keys ~/fleet/operators",
     );
-    await must("/", "echo hunter2 | gcheck secret set db -target role=web");
     await eventually(async () => assertEquals(await late.sh("cat /srv/page"), "two"), WAIT);
     for (
       const [line, status] of [["-nodes db-1 run touch /by-ci", 4], ["schedule remove backup", 2]]

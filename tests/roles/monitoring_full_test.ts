@@ -15,7 +15,7 @@ import { PROJECT } from "../support/programs.ts";
 const README = Deno.readTextFileSync(`${PROJECT}README.md`);
 const RECEIVER = stepsOf(README).find(({ name }) => name === "alerts.yaml");
 /** Without the last one, which makes a unit fail. */
-const COMMANDS = stepsOf(/```console\n\$ gcheck copy[^`]*```/.exec(README)[0]).slice(0, -1);
+const COMMANDS = stepsOf(/```console\n\$ gcheck notify set[^`]*```/.exec(README)[0]).slice(0, -1);
 const WAIT = { timeoutMs: 120_000, intervalMs: 1_000 };
 
 /** Shell commands that publish a repository of security updates with these package records. */
@@ -41,7 +41,8 @@ const SETUP = `echo '0.10 0.10 0.10 1/100 100' >/loadavg
   mkdir -p /etc/gossipcheck/config.d /clone
   cp -r ${PROJECT}examples /clone
   systemd-run --quiet --unit gossipcheck -p 'ExecReload=kill -HUP $MAINPID' \\
-    gossipcheckd -insecure -name web-1 -bind 127.0.0.1:3505 -state-dir /var/lib/member`;
+    gossipcheckd -encrypt ${new Uint8Array(32).fill(1).toBase64()} \\
+    -name web-1 -bind 127.0.0.1:3505 -state-dir /var/lib/member`;
 
 dockerTest(
   "the README's monitoring is quiet on a new server, and reports its problems",
@@ -52,7 +53,7 @@ dockerTest(
     await host.sh(`${SETUP}\n${writeFile("/clone/alerts.yaml", receiver)}`);
     await host.sh(publish(describePackage("other")));
     await eventually(() => host.sh("gcheck list-members"), WAIT);
-    assertEquals(COMMANDS.length, 4);
+    assertEquals(COMMANDS.length, 2);
     for (const { command, output } of COMMANDS) {
       const { code, stdout, stderr } = await tryShell(host, `cd /clone; ${command}`);
       assertEquals(code, 0, stdout + stderr);

@@ -22,6 +22,9 @@ const UNREAD = {
 /** The kinds that the story does not store, and why the last release cannot misread them. */
 const UNSAMPLED = {
   "replica.notify_ledgers": "it is written only for senders that are older than the last release",
+  "replica.receivers": "the last release never opens it, nor the folder of its values",
+  "receivers.outside": "the last release never opens it",
+  "receivers.lost": "the last release never opens it",
   "replica.renamed": "its form is that of the last release",
   "replica.countersignatures": "its form is that of the last release",
   "replica.key_lists": "signatures_long_test.ts gives such lists to the last release",

@@ -5,6 +5,8 @@
 
 /** The folder of these files in the state directory of a node. */
 export const SECRET_STORE_DIRECTORY = "secrets";
+/** The folder within it for the receivers of `gcheck notify set`. The name of a secret has no dot at its start. */
+export const RECEIVER_STORE_DIRECTORY = ".receivers";
 
 /** One file for each secret, which only the daemon's user can read. Errors are `HostError`. */
 export interface SecretStore {

@@ -13,6 +13,7 @@ const KINDS = {
   silence: ["silence", "maintenance", "ack", "accept"],
   token: ["token"],
   secret: ["secret"],
+  receiver: ["receiver"],
 };
 
 /** Runs `print`, and then warns of the entries of its list that a member does not accept. */

@@ -7,7 +7,8 @@ import { defineCommand } from "./command.ts";
 import { CHANGE_EXIT_CODES } from "./exit_codes.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
-const SECRET_CHANGE = {
+/** The flags of a command that changes a secret. */
+export const SECRET_CHANGE = {
   "dry-run": {
     ...SHARED_FLAGS["dry-run"],
     meaning: "Send nothing. Show whether the secret would change, and which members would get or " +
@@ -20,6 +21,12 @@ const SECRET_CHANGE = {
   ...shared("sign", "trusted-keys"),
 } as const;
 
+const UNSELECTED = "all members for `send`. `set` needs -target or -nodes";
+const SELECTION = {
+  target: { ...SHARED_FLAGS.target, unset: UNSELECTED },
+  nodes: { ...SHARED_FLAGS.nodes, unset: UNSELECTED },
+} as const;
+
 /** The `secret` command. Help lists it with the commands that change servers. */
 export const SECRET_COMMANDS = {
   secret: defineCommand({
@@ -30,7 +37,11 @@ export const SECRET_COMMANDS = {
       "token. The subcommands are:\n" +
       "- `set NAME` reads the value from stdin or from -file, and sends it to the members that " +
       "you select with -target or -nodes. At least one of them must be up. If another is down, " +
-      "or joins later, it gets the value from a member that has it.\n" +
+      "or joins later, it gets the value from a member that has it. In a signed cluster, that " +
+      "needs `send`.\n" +
+      "- `send` lets the members pass their secrets and receivers on to the members that lack " +
+      "them. You need no values. Unless -nodes names each member without a pattern, it shows " +
+      "the members with their tags, and asks.\n" +
       "- `send FILE` sends the secrets of a fleet file to the members that lack them. It changes " +
       "no schedule, value or target.\n" +
       "- `list` shows which members have which version of each secret, and which members are " +
@@ -45,6 +56,7 @@ export const SECRET_COMMANDS = {
     examples: [
       "secret set db -target role=web",
       "secret set tls.key -file site.key -nodes 'lb-*'",
+      "secret send -nodes web-3",
       "secret send fleet.yaml",
       "secret list",
       "secret rollback db",
@@ -75,12 +87,24 @@ export const SECRET_COMMANDS = {
               "other text: it can only be the whole content of a file, or the whole stdin of a " +
               "command.",
           },
-          target: { ...SHARED_FLAGS.target, unset: "none. You must give -target or -nodes" },
-          nodes: { ...SHARED_FLAGS.nodes, unset: "none. You must give -target or -nodes" },
+          ...SELECTION,
           ...SECRET_CHANGE,
         },
       },
-      send: { needs: "a fleet FILE", flags: SECRET_CHANGE },
+      send: {
+        mayHaveArgument: true,
+        flags: {
+          ...SELECTION,
+          yes: {
+            field: "isConfirmed",
+            brief: "do not ask for confirmation",
+            shorthand: { name: "y", text: "true" },
+            on: true,
+            meaning: "Do not ask whether the members that lack a value should get it.",
+          },
+          ...SECRET_CHANGE,
+        },
+      },
       list: {},
       rollback: { needs: "the NAME of the secret", completes: "secrets", flags: SECRET_CHANGE },
       remove: {
@@ -98,7 +122,12 @@ export const SECRET_COMMANDS = {
       },
     },
     flags: { ...shared("v"), ...ASKING },
-    validate({ args: [step], given, settings: { files = ["-"], signKeyFile } }) {
+    validate({ args: [step, file], given, settings: { files = ["-"], signKeyFile } }) {
+      if (step === "send" && file !== undefined && (given.has("target") || given.has("nodes"))) {
+        throw new UsageError(
+          "secret send FILE sends to the targets in the file: leave out FILE, or -target and -nodes",
+        );
+      }
       if (step !== "set") return;
       if (!given.has("target") && !given.has("nodes")) {
         throw new UsageError(

@@ -7,8 +7,19 @@ import { SINCE } from "../flag_values.ts";
 import { defineCommand, requireTextForDiff } from "./command.ts";
 import { INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
 import { SCHEDULE_COMMANDS } from "./schedules.ts";
+import { SECRET_CHANGE } from "./secrets.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 import { SILENCE_COMMANDS } from "./silences.ts";
+
+const KEPT_TARGET = "the receiver's present target, or all members for a new receiver";
+
+const RECEIVER_CHANGE = {
+  ...SECRET_CHANGE,
+  "dry-run": {
+    ...SHARED_FLAGS["dry-run"],
+    meaning: "Send nothing. Show which receivers would change, and for which members.",
+  },
+} as const;
 
 /** The commands of this group, in the order in which help lists them. */
 export const WATCH_COMMANDS = {
@@ -105,21 +116,49 @@ export const WATCH_COMMANDS = {
   }),
   ...SILENCE_COMMANDS,
   notify: defineCommand({
-    brief: "test alert receivers",
-    summary: "send a test notification to the daemon's alert receivers",
-    details: "The daemon sends a test notification to each receiver in its configuration. If a " +
-      "heartbeat URL is configured, the daemon calls that URL too. To test only one receiver, " +
-      "give its NAME.",
+    brief: "manage alert receivers",
+    summary: "set, list, test and remove the receivers of alerts",
+    details: "The subcommands are:\n" +
+      "- `set FILE` gives the receivers and the heartbeat in FILE to the members, and sends a " +
+      "test to each. FILE has the settings `notify` and `heartbeat` of a configuration file. " +
+      "They are stored and signed as secrets are, so the cluster must have an encryption key. " +
+      "Receivers that FILE lacks stay. A `command` receiver is refused. If a member's own " +
+      "configuration has the same name, the member uses that.\n" +
+      "- `list` shows which members have which receivers of `set`.\n" +
+      "- `remove NAME` deletes such a receiver on all members. The heartbeat has the name " +
+      "`heartbeat`.\n" +
+      "- `test` sends a test notification to each receiver of `set` and of the daemon's own " +
+      "configuration, and calls the heartbeat URL. To test only one, give its NAME.",
     exitCodes: {
-      0: "All receivers accepted the test.",
-      1: "A receiver did not accept the test.",
-      2: "The command line is invalid, or there is no such receiver.",
+      0: "All members have received the change, and all receivers accepted the test.",
+      1: "A receiver did not accept the test, or a member refused the change.",
+      2: "The command line or the file is invalid, or there is no such receiver.",
+      3: "A member is down or too old, and has not received the change.",
       4: NO_DAEMON,
     },
-    examples: ["notify test", "notify test pager"],
-    argument: "[NAME]",
-    steps: { test: { mayHaveArgument: true } },
-    flags: ASKING,
+    examples: [
+      "notify set alerts.yaml",
+      "notify set pager.yaml -target role=web",
+      "notify list",
+      "notify remove pager",
+      "notify test",
+      "notify test pager",
+    ],
+    argument: "[FILE|NAME]",
+    steps: {
+      set: {
+        needs: "a FILE with receivers",
+        flags: {
+          target: { ...SHARED_FLAGS.target, unset: KEPT_TARGET },
+          nodes: { ...SHARED_FLAGS.nodes, unset: KEPT_TARGET },
+          ...RECEIVER_CHANGE,
+        },
+      },
+      list: {},
+      remove: { needs: "the NAME of a receiver", flags: RECEIVER_CHANGE },
+      test: { mayHaveArgument: true },
+    },
+    flags: { ...shared("v"), ...ASKING },
   }),
   ui: defineCommand({
     brief: "log in to the web UI",

@@ -26,6 +26,7 @@ const PATIENT: readonly Request["type"][] = [
   "put_piece",
   "put_secret",
   "compare_secret",
+  "send_secrets",
 ];
 /** The requests that may be sent twice, apart from those that only need the role `view`. */
 const IDEMPOTENT: readonly Request["type"][] = [

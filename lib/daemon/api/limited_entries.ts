@@ -5,7 +5,7 @@
  * By itself (`findLimitExcess`), an entry is valid only if:
  * L1. It is a schedule, a stored version, a secret or a silence, and all its targets are within the limit. Or it is
  *     a deployment, an origin or a request for a run, which have no target. So a limited key signs no list of
- *     keys, countersignature, token, pause or `forget`, and no kind of entry that is added later.
+ *     keys, countersignature, token, receiver, pause or `forget`, and no kind of entry that is added later.
  * L2. The version that `schedule rollback` would restore is within the limit too, and the numbers of the entry
  *     leave room for later ones. Otherwise nobody could replace it, or number the next deployment.
  *

@@ -67,7 +67,7 @@ import { silenceWarnings } from "../../monitoring/silences/batch_warnings.ts";
 import type { Steering } from "./steering.ts";
 import type { StoredInputs } from "./stored_inputs.ts";
 import { type ArtifactService, withArtifacts } from "./artifact_requests.ts";
-import { putSecret, type SecretService } from "./secret_requests.ts";
+import { findSurvey, putSecret, type SecretService, sendSecrets } from "./secret_requests.ts";
 import { UsageError } from "../../base/errors.ts";
 import type { NoticeRecord } from "../../model/views/view/notices.ts";
 import type { KeySurvey } from "../../operations/security/key_survey.ts";
@@ -88,7 +88,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly alerts: {
     readonly silences: Pick<Silences, "list" | "listNarrowed">;
     /** Sends a test to each receiver, or to the one with a name. */
-    test(name?: string): Promise<ReceiverTest[]>;
+    test(name?: string, isShared?: boolean): Promise<ReceiverTest[]>;
     /** The parts of a schedule that no receiver matches. */
     findUnmatched?(schedule: ScheduleInfo): UnmatchedAlerts;
     /** Warnings about everything that no receiver matches. */
@@ -243,25 +243,27 @@ export class RequestHandler implements ClientService {
       return { type: "availability", ...await this.#options.fleet.availability(query) };
     },
     silences: ({ narrowed }) => [...this.#silences(narrowed), SETTLED],
-    notify_test: async ({ name }) => {
+    notify_test: async ({ name, isShared }) => {
       const { alerts } = this.#options;
       const warnings = alerts.listWarnings?.();
-      return { type: "notify_tested", tests: await alerts.test(name), warnings };
+      return { type: "notify_tested", tests: await alerts.test(name, isShared), warnings };
     },
     entry: (request, _signal, caller) => readEntry(request, this.#options.entries, caller),
     put_entry: (request, signal, caller) =>
       putEntry(request, this.#options.entries, signal, caller),
     confirm_entry: (request, signal) => confirmEntry(request, this.#options.entries, signal),
     compare_hidden: (request, signal) => this.#comparisons.compare(request, signal),
-    secrets: async ({ name, waitMs }) => {
+    secrets: async ({ name, waitMs, isReceiver }) => {
       await this.#options.entries.replication.refresh();
-      const secrets = await this.#options.secrets.survey.list(name, waitMs);
+      const secrets = await findSurvey(this.#options.secrets, { isReceiver }).list(name, waitMs);
       return [...secrets.map((secret) => ({ type: "secret" as const, secret })), SETTLED];
     },
     put_secret: (request, signal, caller) => putSecret(request, this.#options, signal, caller),
-    compare_secret: async ({ comparison }) => (
-      { type: "secret_compared", isSame: await this.#options.secrets.survey.compare(comparison) }
-    ),
+    send_secrets: (request) => sendSecrets(request, this.#options.secrets),
+    compare_secret: async (request) => ({
+      type: "secret_compared",
+      isSame: await findSurvey(this.#options.secrets, request).compare(request.comparison),
+    }),
     deployments: async ({ id }, _signal, { role }) => {
       try {
         const records = await this.#options.deployments.describe(id, {

@@ -54,6 +54,7 @@ import {
 import { CHUNK_BYTES, CHUNK_RECORD, MEMBER_PULL } from "../../model/artifact.ts";
 import { REPLACED_FILE } from "../../model/replaced_file_codec.ts";
 import { SALTED_VALUE, SIGNED_COMPARISON } from "../../operations/secrets/entry.ts";
+import { SIGNED_GRANT } from "../../operations/secrets/grant.ts";
 import { DEPLOYMENT_RECORD } from "../../operations/deployments/history_codec.ts";
 import {
   KEY_LIMITS,
@@ -328,9 +329,12 @@ export const REQUESTS = {
   notify_test: request({
     role: "admin",
     fields: {
-      /** The receiver; absent for all of this daemon. */
+      /** The receiver; absent for all of this daemon and of `notify set`. */
       name: optional(ENTRY_NAME),
+      /** With `name`: tests the receiver of `notify set`, even if this daemon has its own. Default false. */
+      isShared: optional(boolean),
     },
+    addedFields: { isShared: "0.15.0" },
     last: "notify_tested",
   }),
   /**
@@ -384,9 +388,26 @@ export const REQUESTS = {
       name: optional(ENTRY_NAME),
       /** A member that has not answered within this time counts as unreached. */
       waitMs: optional(count()),
+      /** Whether to list the receivers of `notify set` instead. Default false. */
+      isReceiver: optional(boolean),
+    },
+    addedFields: { isReceiver: "0.15.0" },
+    replies: ["secret"],
+    last: "settled",
+  }),
+  /** Asks the members that have secrets and receivers to pass them on, and lists those afterwards. */
+  send_secrets: request({
+    role: "admin",
+    since: "0.15.0",
+    fields: {
+      /** An array of its content and its signature. The content says which members get which versions. */
+      grant: SIGNED_GRANT,
+      /** The time after which the daemon replies with what it knows. */
+      waitMs: count(),
     },
     replies: ["secret"],
     last: "settled",
+    changes: () => "secrets",
   }),
   /** Writes the next version of a secret, and gives its value to the members of its target. */
   put_secret: request({
@@ -394,7 +415,7 @@ export const REQUESTS = {
     writes: true,
     fields: {
       /**
-       * An entry of the map `secrets`. Its value is an array that begins with the target, the commitment
+       * An entry of the map `secrets` or `receivers`. Its value is an array that begins with the target, the commitment
        * and the fleet file.
        */
       entry: ENTRY,
@@ -415,7 +436,10 @@ export const REQUESTS = {
     fields: {
       /** An array of its content and its signature. The content has the name, a new salt and a commitment. */
       comparison: SIGNED_COMPARISON,
+      /** Whether it is about a receiver of `notify set`. Default false. */
+      isReceiver: optional(boolean),
     },
+    addedFields: { isReceiver: "0.15.0" },
     last: "secret_compared",
   }),
   /** Lists the deployments that have a client or a stage, and the newest one. */

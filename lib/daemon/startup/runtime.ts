@@ -167,10 +167,10 @@ export function createRuntime(
     checkVariables: readVariables(settings.checkVariables),
     secretDirectories: secrets,
     readSecrets: secretsReader(secrets),
-    secretStore: ({ name }) =>
+    secretStore: ({ name, folder = "" }) =>
       root === undefined
         ? undefined
-        : openSecretStore(join(nodeDirectory({ root, name }), SECRET_STORE_DIRECTORY)),
+        : openSecretStore(join(nodeDirectory({ root, name }), SECRET_STORE_DIRECTORY, folder)),
     hostname: readHostName(),
     cores: navigator.hardwareConcurrency,
     openFilesMax,

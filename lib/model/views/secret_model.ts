@@ -2,7 +2,7 @@
  * A secret of `gcheck secret set` as clients see it: its target, and which members have which version.
  * @module
  */
-import { TOO_OLD } from "../../base/features.ts";
+import { firstReleaseWith, TOO_OLD } from "../../base/features.ts";
 import { quoteWord } from "../../base/quote.ts";
 import { AUTHOR } from "../sender.ts";
 import { TARGET, type Target } from "../target.ts";
@@ -61,6 +61,8 @@ export type SecretInfo = Decoded<typeof SECRET_INFO>;
 /** A secret, and its state on each member. */
 export const SECRET_INFO = record({
   name: open(text({ min: 1, max: NAME_MAX_BYTES })),
+  /** True for a receiver of `gcheck notify set`. */
+  isReceiver: open(optional(boolean)),
   /** The version of the current value. */
   version: open(count()),
   /** The version of a value that `deploy` is rolling out. */
@@ -98,9 +100,20 @@ export function formatTargetFlags({ where, nodes }: Target): string {
     .filter(Boolean).join(" ");
 }
 
-/** Names the command that sends a secret again, and no schedule. */
+/** Such as `secret db` or `receiver ops`. */
+export function nameSecret({ name, isReceiver }: Pick<SecretInfo, "name" | "isReceiver">): string {
+  return `${isReceiver ? "receiver" : "secret"} ${name}`;
+}
+
+/** The command by which members pass a value on. It shows the member's tags, so the advice has no `-nodes`. */
+const PASSING_ON = 'run "gcheck secret send -sign KEYFILE"';
+
+/** Names the command that sends the value of a secret again, and no schedule. */
 function adviseSending(secret: SecretInfo): string {
   const { name, target = {}, fleetFile, isSigned } = secret;
+  if (secret.isReceiver) {
+    return `repeat "gcheck notify set FILE${isSigned ? " -sign KEYFILE" : ""}"`;
+  }
   // A fleet file with a `name` is recorded by that name.
   const path = fleetFile && /\.(?:ya?ml|json|toml)$/i.test(fleetFile)
     ? quoteWord(fleetFile)
@@ -120,18 +133,20 @@ export function describeSecretMember(
 ): string | undefined {
   const unreached = terminal ? DOWN : "unreached";
   const left = terminal ? "left" : "stopped";
-  const uses = version === undefined ? "" : `; still has version ${version}`;
+  const isUnused = version === undefined || (secret.isReceiver && state === "lacking");
+  const uses = isUnused ? "" : `; still has version ${version}`;
   switch (state) {
     case "held":
     case "removed":
       return undefined;
     case "own_file":
+      if (secret.isReceiver) return "uses the one in its own configuration instead";
       return `uses its own file ${secret.name} in secrets-dir instead`;
     case "lacking":
       return `lacks version ${secret.stagedVersion ?? secret.version}${
         reason ? `: ${reason}` : ""
       }${uses}; ` +
-        `to send it, ${adviseSending(secret)}`;
+        `to send it, ${secret.signer && !reason ? PASSING_ON : adviseSending(secret)}`;
     case "refused":
       return `refused${secret.target ? "" : " the removal"}: ${reason}${uses}`;
     case "outside":
@@ -143,15 +158,18 @@ export function describeSecretMember(
     case "left":
       return `${state === "left" ? left : unreached}; when it returns, ${describeReturn(secret)}`;
     case "too_old":
-      return TOO_OLD;
+      if (!secret.isReceiver) return TOO_OLD;
+      return `needs an upgrade to ${firstReleaseWith("sharedReceivers")}; then ${
+        describeReturn(secret)
+      }`;
   }
 }
 
-/** How a member that is down catches up. Members that require signatures pass on no values. */
+/** How a member that is down catches up. Members that require signatures pass on no values unasked. */
 function describeReturn(secret: SecretInfo): string {
   if (!secret.target) return "it deletes its value";
   if (secret.signer === undefined) return "it gets the value from the other members";
-  return `${adviseSending(secret)} if it lacks the value`;
+  return `${PASSING_ON} if it lacks the value`;
 }
 
 /** Lines such as `web-3: lacks version 2`. Members with the same problem share a line. */
@@ -171,10 +189,12 @@ export function describeSecretMembers(
 
 /** The line about a value that was lost after a partition; none if there is no such value. */
 export function describeLoss(secret: SecretInfo): string[] {
-  const { name, lostOrigin, origin } = secret;
+  const { lostOrigin, origin } = secret;
   if (lostOrigin === undefined) return [];
   return [
-    `secret ${name}: the value that was set through ${lostOrigin} is lost, since another one was ` +
+    `${
+      nameSecret(secret)
+    }: the value that was set through ${lostOrigin} is lost, since another one was ` +
     `set through ${origin} during a network partition; to choose one, ${adviseSending(secret)}`,
   ];
 }

@@ -109,7 +109,8 @@ export interface NotifierOptions extends Runtime, ObserverOptions {
 /** The result of a test of one receiver. */
 export interface ReceiverTest {
   readonly name: string;
-  readonly kind: ReceiverKind | "heartbeat";
+  /** `unknown` if no member that has the receiver has answered. */
+  readonly kind: ReceiverKind | "heartbeat" | "unknown";
   /** Absent if it has accepted the test. */
   readonly error?: string;
 }
@@ -205,10 +206,14 @@ export class Notifier {
     if (!this.#isRunning) this.#scheduleRound();
   }
 
-  /** By receiver of the cluster: its senders that are up. */
-  listSenders(): Map<string, readonly string[]> {
+  /** By receiver of the cluster: its senders that are up, or all that are not forgotten. */
+  listSenders({ withLost = false } = {}): Map<string, readonly string[]> {
     const names = this.#senders.all().filter((name) => name !== HEARTBEAT);
-    return new Map(names.map((name) => [name, this.#senders.listUp(name)]));
+    return new Map(
+      names.map((
+        name,
+      ) => [name, withLost ? this.#senders.listKnown(name) : this.#senders.listUp(name)]),
+    );
   }
 
   /** The receivers of this node. */

@@ -392,7 +392,8 @@ function parseHelo(text: string): string {
   );
 }
 
-function parseCaFile(text: string): string {
+/** Checks the path of CA certificates. Raises `UsageError`. */
+export function parseCaFile(text: string): string {
   if (text.startsWith("/")) return text;
   throw new UsageError(`bad path ${JSON.stringify(text)}: expected an absolute path`);
 }

@@ -34,6 +34,8 @@ import { memoize } from "../../base/memoize.ts";
 
 /** The collection of secrets. */
 export const SECRETS = "secrets";
+/** The collection of the receivers of `gcheck notify set`, whose entries are like those of secrets. */
+export const RECEIVERS = "receivers";
 /** Maximum number of secrets. */
 export const SECRETS_MAX = 256;
 /** Maximum number of names, including the names of removed secrets. */
@@ -113,6 +115,21 @@ export const SIGNED_COMPARISON: Codec<SignedComparison> = row<SignedComparison>(
  */
 export function isSecretName(name: string): boolean {
   return /^\w[\w.-]{0,63}$/.test(name);
+}
+
+/** Tells the two collections apart. */
+export interface SecretKind {
+  readonly isReceiver?: boolean | undefined;
+}
+
+/** `SECRETS` or `RECEIVERS`. */
+export function findCollection({ isReceiver }: SecretKind): string {
+  return isReceiver ? RECEIVERS : SECRETS;
+}
+
+/** The name of a value in logs: `db` for a secret, and `receiver/ops` for a receiver. */
+export function labelSecret(collection: string, name: string): string {
+  return collection === RECEIVERS ? `receiver/${name}` : name;
 }
 
 /** The commitment to a value: HMAC-SHA-256 with the salt as its key. */

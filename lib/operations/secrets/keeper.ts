@@ -10,21 +10,25 @@
  * - A member accepts a value only if it is in the target of the entry, and the value matches the entry's
  *   commitment.
  * - A value is sent only to a member of the target, and only after the transfer is in the audit log.
+ * - A member with trusted keys passes a value on only for an operator's grant (`grant.ts`).
  * - A member deletes its values when the secret is removed, and when it leaves the cluster.
  * - A member outside the target deletes its values only after `OUTSIDE_MS`, so that a mistake in a tag or a
  *   target can be corrected without harm.
  * @module
  */
 import { equals } from "@std/bytes";
+import { formatAddress } from "../../base/address.ts";
 import { HostError } from "../../base/errors.ts";
 import { REASON_MAX_BYTES } from "../../base/limits.ts";
 import { count, encodeMessage, row, text, tryDecode } from "../../base/msgpack_codec.ts";
 import { keepLatestValues } from "../../base/secret_text.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { type Entry, ENTRY_NAME, type Version } from "../../gossip/replication/entry.ts";
+import type { Peer } from "../../gossip/batches/types.ts";
 import type { ReplicatedMap } from "../../gossip/replication/replicated_map.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
 import { serveAsDelegate } from "../../gossip/transport/delegated_calls.ts";
+import { askEach } from "../../gossip/transport/parallel_calls.ts";
 import {
   type AwaitedSecret,
   findVersion,
@@ -34,23 +38,27 @@ import {
 import { matchesTarget, type TargetedMember } from "../../model/target.ts";
 import type { ReadSecrets, SecretFiles } from "../../base/platform/host.ts";
 import { within } from "../../base/platform/on_abort.ts";
-import type { OpenRecords, Records } from "../../base/platform/records.ts";
+import type { Records } from "../../base/platform/records.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
 import type { SecretStore } from "../../base/platform/secret_store.ts";
 import { TimerSet } from "../../base/platform/timer_set.ts";
+import { authorRecord } from "../../model/views/author.ts";
 import { OUTSIDE_MS, PREVIOUS_MS } from "../../model/views/secret_model.ts";
 import type { Trust } from "../security/trust.ts";
 import { findAwaited } from "./awaited.ts";
 import {
+  labelSecret,
   matchesCommitment,
   readComparison,
   readSecretDefinition,
+  RECEIVERS,
   type SaltedValue,
   type SignedComparison,
   valueVersion,
 } from "./entry.ts";
+import { explainUntimely, listGrantees, readGrant, type SignedGrant } from "./grant.ts";
 import { type HeldSecret, HeldSecrets, SLOTS } from "./held_secrets.ts";
-import { COMPARE_VALUE, GIVE, type Holding, HOLDINGS, PULL, PULL_STAGED } from "./methods.ts";
+import type { Holding } from "./methods.ts";
 import { type LackingValue, type PullerOptions, SecretPuller } from "./puller.ts";
 
 /** The interval of `review` while a value is due to expire, or its file cannot be removed. */
@@ -71,20 +79,31 @@ const LOSS = row<{ readonly hash: string; readonly origin: string }>({
 export const NEEDS_CLUSTER_KEY =
   "secrets need a cluster key: give every member -keyring-file, without -plaintext";
 
-export interface KeeperOptions extends Runtime, Pick<PullerOptions, "calls"> {
+export interface KeeperOptions extends Runtime, Pick<PullerOptions, "calls" | "methods"> {
+  /** The name of `map`. */
+  readonly collection: string;
   readonly map: ReplicatedMap;
   readonly replication: Pick<Replication, "isCurrent">;
-  readonly members: PullerOptions["members"] & { readonly asTarget: () => TargetedMember };
-  readonly records: OpenRecords;
+  readonly members: {
+    readonly alive: () => readonly string[];
+    readonly member: (name: string) => Peer | undefined;
+    readonly asTarget: () => TargetedMember;
+  };
+  /** Since when this node is outside targets, and which versions have replaced concurrent ones. */
+  readonly records: { readonly outside: Records; readonly lost: Records };
   /** Undefined without a state directory. */
   readonly store: SecretStore | undefined;
   /** Reads the files that an operator has put on this node. */
   readonly readOwnFiles: ReadSecrets | undefined;
+  /** Why this node cannot use a value. Default: it accepts any. */
+  readonly findFault?: (name: string, value: string) => string | undefined;
   readonly trust: Pick<
     Trust,
     | "secretRefusal"
     | "handsOnSecrets"
     | "judgeEntry"
+    | "judgeRequest"
+    | "requiresSignatures"
     | "mayAnswer"
     | "secretMoving"
     | "secretDeleted"
@@ -123,17 +142,18 @@ export class SecretKeeper {
   /** By name: the last values that were replaced or dropped. They stay in memory only, for redaction. */
   readonly #former = new Map<string, readonly string[]>();
   readonly #listeners: ((name: string) => void)[] = [];
+  readonly #reviewListeners: (() => void)[] = [];
   #cancelReview = () => {};
 
   /** Reads the stored values. Raises `StoreError`. */
   constructor(options: KeeperOptions) {
-    const { calls, map, log } = options;
+    const { calls, methods, map, log } = options;
     this.#options = options;
     const timers = new TimerSet(options.timers);
     this.#timers = timers;
     this.#held = new HeldSecrets(options.store, log);
-    this.#records = options.records("secrets.outside");
-    this.#lossRecords = options.records("secrets.lost");
+    this.#records = options.records.outside;
+    this.#lossRecords = options.records.lost;
     this.#losses = new Map(this.#lossRecords.list());
     for (const [name, since] of this.#records.list()) {
       this.#outsideSinceMs.set(name, tryDecode(count(), since) ?? Infinity);
@@ -144,15 +164,19 @@ export class SecretKeeper {
       lacking: () => map.entries().flatMap((entry) => this.#listLacking(entry)),
       accept: (entry, salted, from) => this.#accept(entry, salted, from),
     });
-    calls.serve(HOLDINGS, (versions) => this.#holdings(versions));
-    serveAsDelegate(calls, HOLDINGS);
-    calls.serve(GIVE, async ({ version, salted }, from) => {
+    calls.serve(methods.holdings, (versions) => this.#holdings(versions));
+    serveAsDelegate(calls, methods.holdings);
+    calls.serve(methods.give, async ({ version, salted }, from) => {
       await this.#accept(version, salted, from);
       return (await this.#holdings([version]))[0]!;
     });
-    calls.serve(PULL, (version, from) => this.#handOn(version, "current", from));
-    calls.serve(PULL_STAGED, (version, from) => this.#handOn(version, "staged", from));
-    calls.serve(COMPARE_VALUE, (comparison) => this.#compare(comparison));
+    calls.serve(methods.pull, (version, from) => this.#handOn(version, "current", from));
+    calls.serve(methods.pullStaged, (version, from) => this.#handOn(version, "staged", from));
+    calls.serve(methods.compare, (comparison) => this.#compare(comparison));
+    calls.serve(methods.passOn, async ({ grant, key }) => {
+      const problem = await this.#passOn(grant, key);
+      return problem && truncateUtf8(problem, REASON_MAX_BYTES).text;
+    });
     map.onChange((entry, _, lost) => {
       if (lost !== undefined) this.#noteLoss(entry, lost);
       this.review();
@@ -166,6 +190,20 @@ export class SecretKeeper {
   /** Calls back when this node has received or lost a version of a secret. */
   onChange(listener: (name: string) => void): void {
     this.#listeners.push(listener);
+  }
+
+  /** Calls back whenever the result of `listTargeted` may have changed. */
+  onReview(listener: () => void): void {
+    this.#reviewListeners.push(listener);
+  }
+
+  /** The current values whose targets select this node, and whether each is the one that its entry commits to. */
+  listTargeted(): { readonly name: string; readonly value: string; readonly isNewest: boolean }[] {
+    return this.#options.map.entries().flatMap((entry) => {
+      const held = this.#isTargeted(entry) && this.#held.get(entry.key);
+      const isNewest = this.#findCommitted(entry, "current") !== undefined;
+      return held ? { name: entry.key, value: held.value, isNewest } : [];
+    });
   }
 
   /** By name: the versions that this node uses for a schedule that was sent with the versions in `named`. */
@@ -209,6 +247,7 @@ export class SecretKeeper {
       }
     }
     this.#puller.start();
+    for (const listener of this.#reviewListeners) listener();
     void this.#held.settled.then(() => {
       this.#cancelReview();
       const hasSpare = this.#held.all().some(({ slot }) => slot !== "current");
@@ -314,16 +353,16 @@ export class SecretKeeper {
 
   /** Returns why this node refuses every value for an entry; undefined if it accepts one. */
   #refusal(entry: Entry): string | undefined {
-    const { trust, map, isEncrypted } = this.#options;
+    const { trust, map, collection, isEncrypted } = this.#options;
     if (!isEncrypted()) return NEEDS_CLUSTER_KEY;
     return map.trusts(entry)
-      ? trust.secretRefusal(entry.key)
+      ? trust.secretRefusal(entry.key, collection === RECEIVERS ? "notify set" : "secret set")
       : trust.judgeEntry(entry).refusal?.toOrigin ?? "its signature is not valid";
   }
 
   /** Stores a value if this node lacks it. Resolves with false if the value does not match that version. */
   async #accept(version: Version, { salt, value }: SaltedValue, from: string): Promise<boolean> {
-    const { map, trust, log } = this.#options;
+    const { map, trust, log, findFault } = this.#options;
     const entry = map.get(version.key);
     if (entry?.hash !== version.hash || this.#timers.closed) return true;
     const lacking = this.#listLacking(entry);
@@ -333,7 +372,7 @@ export class SecretKeeper {
     const slot = matchesCommitment(salted, staged) ? "staged" : "current";
     const counter = slot === "staged" ? entry.counter : valueVersion(entry);
     const secret = entry.key;
-    const fields = { secret, version: counter, from };
+    const fields = { secret: this.#label(secret), version: counter, from };
     if (slot === "current" && !matchesCommitment(salted, commitment)) {
       log.write(
         "warn",
@@ -344,6 +383,11 @@ export class SecretKeeper {
       return false;
     }
     if (!lacking.some((each) => each.slot === slot)) return true;
+    const fault = findFault?.(secret, value);
+    if (fault !== undefined) {
+      this.#failures.set(secret, fault);
+      return true;
+    }
     try {
       trust.secretMoving({ event: "secret_received", ...fields });
       const before = this.#held.get(secret, slot);
@@ -369,7 +413,9 @@ export class SecretKeeper {
     const replacedAtMs = Math.floor(clock.wallMs());
     await this.#held.put({ ...replaced, slot: "previous", replacedAtMs }).catch((error) => {
       if (!(error instanceof HostError)) throw error;
-      log.write("error", "secret_store_failed", error.message, { secret: replaced.key });
+      log.write("error", "secret_store_failed", error.message, {
+        secret: this.#label(replaced.key),
+      });
     });
   }
 
@@ -385,13 +431,65 @@ export class SecretKeeper {
     // A node that has just started may have missed a narrower target.
     if (!replication.isCurrent(entry) || !matchesTarget(target, member)) return undefined;
     try {
-      trust.secretMoving({ event: "secret_given", secret: key, version: held.counter, to });
+      const secret = this.#label(key);
+      trust.secretMoving({ event: "secret_given", secret, version: held.counter, to });
       return { salt: held.salt, value: held.value };
     } catch (error) {
       if (!(error instanceof HostError)) throw error;
       log.write("error", "audit_failed", error.message);
       return undefined;
     }
+  }
+
+  /** Gives the values of a secret to the members of a grant. Resolves with the reason if it has not. */
+  async #passOn(signed: SignedGrant, key: string): Promise<string | undefined> {
+    const { map, trust, members, calls, methods, replication, clock, isEncrypted } = this.#options;
+    const [grant, entry] = [readGrant(signed), map.get(key)];
+    const target = readSecretDefinition(entry)?.target;
+    const grantees = grant && entry ? listGrantees(grant, entry) : [];
+    if (!grant || !entry || !target || grantees.length === 0) return "it has another version";
+    if (!isEncrypted()) return NEEDS_CLUSTER_KEY;
+    if (!trust.requiresSignatures && !trust.handsOnSecrets) {
+      return "it restricts what runs on it, and has no trusted keys to verify the request";
+    }
+    const { refusal, signer } = trust.judgeRequest(signed, entry);
+    if (refusal !== undefined) return refusal.toOrigin ?? "the signature is not valid";
+    const obstacle = explainUntimely(grant, clock.wallMs()) ??
+      trust.secretRefusal(this.#label(key), "secret send");
+    if (obstacle !== undefined) return obstacle;
+    if (!map.trusts(entry)) return "it no longer trusts the key that has set the value";
+    // A node that has just started may have missed a narrower target.
+    if (!replication.isCurrent(entry)) return "it has not caught up since its start";
+    const values = [this.#findCommitted(entry, "current"), this.#findCommitted(entry, "staged")]
+      .filter((held) => held !== undefined);
+    let problem = values.length === 0 ? "it lacks the value" : undefined;
+    const given = { event: "secret_given", secret: this.#label(key), signer } as const;
+    await askEach(grantees, async ({ name: to, address }) => {
+      const member = members.member(to);
+      if (!member || formatAddress(member.address) !== address || !matchesTarget(target, member)) {
+        problem = `it knows no member ${to} at ${address} in the target`;
+        return;
+      }
+      for (const { counter: version, salt, value } of values) {
+        try {
+          trust.secretMoving({ ...given, version, to, author: authorRecord(grant.author) });
+        } catch (error) {
+          if (!(error instanceof HostError)) throw error;
+          problem = "it cannot write its audit log";
+          return;
+        }
+        const sent = await calls.call(to, methods.give, {
+          version: entry,
+          salted: { salt, value },
+        });
+        if (!sent.ok) problem = `it does not reach ${to}`;
+      }
+    });
+    return problem;
+  }
+
+  #label(name: string): string {
+    return labelSecret(this.#options.collection, name);
   }
 
   /**
@@ -406,6 +504,9 @@ export class SecretKeeper {
     const entry = map.get(name);
     const held = this.#findCommitted(entry, isOfStaged ? "staged" : "current");
     if (!entry || !held || this.#refusal(entry)) return undefined;
+    if (entry.collection === RECEIVERS && trust.judgeRequest(signed, entry).refusal) {
+      return undefined;
+    }
     return matchesCommitment({ salt, value: held.value }, commitment);
   }
 
@@ -511,7 +612,7 @@ export class SecretKeeper {
     this.#held.delete(spare);
     if (value === this.#held.get(secret)?.value) return;
     this.#noteFormer(spare);
-    this.#options.trust.secretDeleted({ secret, version, reason });
+    this.#options.trust.secretDeleted({ secret: this.#label(secret), version, reason });
   }
 
   /** Deletes all values of a secret. */
@@ -523,8 +624,9 @@ export class SecretKeeper {
     this.#former.delete(secret);
     this.#noteOutside(secret, undefined);
     this.#noteChange(secret);
-    trust.secretDeleted({ secret, version, reason });
-    log.write("info", "secret_deleted", `deleted a secret: ${reason}`, { secret, version });
+    const fields = { secret: this.#label(secret), version };
+    trust.secretDeleted({ ...fields, reason });
+    log.write("info", "secret_deleted", `deleted a secret: ${reason}`, fields);
   }
 }
 

@@ -22,6 +22,7 @@ import {
   SIGNED_COMPARISON,
   type SignedComparison,
 } from "./entry.ts";
+import { SIGNED_GRANT, type SignedGrant } from "./grant.ts";
 
 const STATES = [
   /** The member is in the target, and has this version. */
@@ -105,4 +106,40 @@ export const COMPARE_VALUE: Method<SignedComparison, boolean | undefined> = {
   name: "secret.compare",
   request: SIGNED_COMPARISON,
   response: optional(boolean),
+};
+
+/**
+ * Asks a member to give the values of a secret to the members that a grant names. The response says why it has
+ * not given them to all.
+ */
+export const PASS_ON: Method<
+  { readonly grant: SignedGrant; readonly key: string },
+  string | undefined
+> = {
+  name: "secret.pass_on",
+  request: row({ grant: SIGNED_GRANT, key: ENTRY_NAME }),
+  response: optional(text({ max: REASON_MAX_BYTES })),
+};
+
+/** The calls about one collection of values. */
+export type SecretCalls = typeof SECRET_CALLS;
+
+/** The calls about secrets. */
+export const SECRET_CALLS = {
+  holdings: HOLDINGS,
+  give: GIVE,
+  pull: PULL,
+  pullStaged: PULL_STAGED,
+  compare: COMPARE_VALUE,
+  passOn: PASS_ON,
+};
+
+/** The same calls about receivers. */
+export const RECEIVER_CALLS: SecretCalls = {
+  holdings: { ...HOLDINGS, name: "receiver.holdings" },
+  give: { ...GIVE, name: "receiver.give" },
+  pull: { ...PULL, name: "receiver.pull" },
+  pullStaged: { ...PULL_STAGED, name: "receiver.pull_staged" },
+  compare: { ...COMPARE_VALUE, name: "receiver.compare" },
+  passOn: { ...PASS_ON, name: "receiver.pass_on" },
 };

@@ -10,7 +10,7 @@ import { matchesTarget, type TargetedMember } from "../../model/target.ts";
 import { withJitter } from "../../base/platform/backoff.ts";
 import type { Random, Timers } from "../../base/platform/runtime.ts";
 import { readSecretDefinition, type SaltedValue } from "./entry.ts";
-import { PULL, PULL_STAGED } from "./methods.ts";
+import type { SecretCalls } from "./methods.ts";
 
 /**
  * The delay before the first round, during which the origin usually sends the value. It doubles with each
@@ -40,6 +40,7 @@ export interface PullerOptions {
     readonly member: (name: string) => TargetedMember & { readonly version?: string } | undefined;
   };
   readonly calls: PeerCalls;
+  readonly methods: SecretCalls;
   readonly timers: Timers;
   readonly random: Random;
 }
@@ -86,7 +87,7 @@ export class SecretPuller {
   }
 
   async #pull({ entry, slot }: LackingValue): Promise<void> {
-    const { members, calls, random, accept } = this.#options;
+    const { members, calls, methods, random, accept } = this.#options;
     const { target } = readSecretDefinition(entry)!;
     const { inside = [], outside = [] } = Object.groupBy(
       members.alive().flatMap((name) => members.member(name) ?? [])
@@ -100,7 +101,7 @@ export class SecretPuller {
     for (const { name } of asked) {
       const pulled = await calls.call(
         name,
-        slot === "staged" ? PULL_STAGED : PULL,
+        slot === "staged" ? methods.pullStaged : methods.pull,
         entry,
         CALL_TIMEOUT_MS,
       );

@@ -7,6 +7,8 @@
  * @module
  */
 import { HostError } from "../../base/errors.ts";
+import { REASON_MAX_BYTES } from "../../base/limits.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
 import type { Peer, PeerView } from "../../gossip/batches/types.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import type { ReplicatedMap } from "../../gossip/replication/replicated_map.ts";
@@ -25,18 +27,27 @@ import {
 } from "../../model/views/secret_model.ts";
 import type { Trust } from "../security/trust.ts";
 import {
+  labelSecret,
   readComparison,
   readSecretDefinition,
+  RECEIVERS,
   type SaltedValue,
   type SignedComparison,
   valueVersion,
 } from "./entry.ts";
-import { COMPARE_VALUE, GIVE, type Holding, HOLDINGS } from "./methods.ts";
+import { listGrantees, type SecretGrant, type SignedGrant } from "./grant.ts";
+import type { Holding, SecretCalls } from "./methods.ts";
 
 /** The longest time that a status waits for the members. */
 const STATUS_WAIT_MS = 1_000;
 /** Maximum number of members that are asked, one after another, to compare a value. */
 const COMPARERS_MAX = 5;
+/** Maximum number of members that answer, one after another, the request to pass a value on. */
+const PASSERS_MAX = 5;
+/** The secrets that are passed on at once. A member answers only 32 concurrent calls of one daemon. */
+const PARALLEL_SECRETS = 8;
+/** How long a member may take to pass a value on. */
+const PASS_ON_MS = 8_000;
 
 /** The states in which a member needs nothing. */
 const COMPLETE: readonly Holding["state"][] = ["held", "outside", "none"];
@@ -47,6 +58,7 @@ export interface SurveyOptions {
   readonly peers: PeerView;
   readonly members: { readonly asTarget: () => TargetedMember };
   readonly calls: PeerCalls;
+  readonly methods: SecretCalls;
   readonly trust: Pick<Trust, "secretMoving" | "judgeEntry">;
   readonly timers: Timers;
 }
@@ -112,9 +124,29 @@ export class SecretSurvey {
     return this.#describe(question)[0]!;
   }
 
+  /**
+   * Asks members that have the values of a grant to pass them on, and describes those secrets afterwards.
+   * Resolves after `waitMs` at the latest, while the sending continues.
+   */
+  async passOn(grant: SecretGrant, signed: SignedGrant, waitMs: number): Promise<SecretInfo[]> {
+    const entries = this.#entries().filter((entry) => listGrantees(grant, entry).length > 0);
+    if (entries.length === 0) return [];
+    const question = { entries, members: this.#members(), answers: new Map<string, Answer>() };
+    await this.#waitFor(this.#ask(question), waitMs / 4);
+    const queue = entries.entries();
+    const passing = Promise.all(Array.from({ length: PARALLEL_SECRETS }, async () => {
+      for (const [index, entry] of queue) {
+        const names = listGrantees(grant, entry).map(({ name }) => name);
+        await this.#passOne(question, { index, names, grant: signed });
+      }
+    }));
+    await within(passing, waitMs * 3 / 4, this.#options.timers);
+    return this.#describe(question);
+  }
+
   /** Whether the members' value matches a comparison; undefined if no member answers. */
   async compare(comparison: SignedComparison): Promise<boolean | undefined> {
-    const { map, calls } = this.#options;
+    const { map, calls, methods } = this.#options;
     const entry = map.get(readComparison(comparison)?.name ?? "");
     const target = readSecretDefinition(entry)?.target;
     if (entry === undefined || target === undefined) return undefined;
@@ -124,7 +156,7 @@ export class SecretSurvey {
     let last: Promise<void> = Promise.resolve();
     const ask = async (name: string) => {
       if (left-- <= 0) return;
-      const compared = await calls.call(name, COMPARE_VALUE, comparison);
+      const compared = await calls.call(name, methods.compare, comparison);
       if (!compared.ok || compared.response === undefined) return;
       left = 0;
       decided.resolve(compared.response);
@@ -143,12 +175,16 @@ export class SecretSurvey {
     return await Promise.race([decided.promise, asking.then(() => undefined)]);
   }
 
+  /** Returns the status lines about selected members that lack a secret, or still have a removed one. */
+  async findGaps(selection?: Target): Promise<string[]> {
+    return (await this.findIncomplete(selection)).flatMap(describeGaps);
+  }
+
   /**
-   * Returns the status lines about selected members that lack a secret, or still have a removed one. Members
-   * that were complete are not asked again until something changes. Members that are down or slow are left
-   * out, because the status shows them anyway.
+   * Lists the secrets with those selected members that may need something. Members that were complete are not
+   * asked again until something changes. Members that are down are left out, because the status shows them anyway.
    */
-  async findGaps(selection: Target = {}): Promise<string[]> {
+  async findIncomplete(selection: Target = {}): Promise<SecretInfo[]> {
     const entries = this.#entries();
     const complete = this.#complete;
     if (entries.length === 0) return [];
@@ -168,7 +204,51 @@ export class SecretSurvey {
       return holdings;
     });
     await within(asking, STATUS_WAIT_MS, this.#options.timers);
-    return this.#describe(question).flatMap(describeGaps);
+    return this.#describe(question);
+  }
+
+  /** Asks one holder after another, until the members themselves say that they have the value. */
+  async #passOne(
+    { entries, members, answers }: Question,
+    { index, names, grant }: { index: number; names: readonly string[]; grant: SignedGrant },
+  ): Promise<void> {
+    const { calls, methods } = this.#options;
+    const entry = entries[index]!;
+    const read = (name: string) => {
+      const answer = answers.get(name);
+      return typeof answer === "object" ? answer[index] : undefined;
+    };
+    const update = (name: string, holding: Holding) =>
+      answers.set(name, (answers.get(name) as Holding[]).with(index, holding));
+    const listLacking = () => names.filter((name) => read(name)?.state === "lacking");
+    const holders = members.filter(({ name }) =>
+      read(name)?.state === "held" ||
+      (read(name)?.state === "outside" && read(name)!.version === valueVersion(entry))
+    );
+    let reason = holders.length === 0
+      ? "no member that is up has the value"
+      : "the members that have the value must be upgraded to pass it on";
+    let left = PASSERS_MAX;
+    for (const { name: holder } of holders) {
+      if (left === 0 || listLacking().length === 0) break;
+      const passed = await calls.call(
+        holder,
+        methods.passOn,
+        { grant, key: entry.key },
+        PASS_ON_MS,
+      );
+      if (!passed.ok && passed.failure === "unsupported") continue;
+      left--;
+      const problem = passed.ok ? passed.response : "it does not answer";
+      reason = `${holder} has not passed it on${problem ? `: ${problem}` : ""}`;
+      await askEach(listLacking(), async (name) => {
+        const answer = await this.#askOne(name, [entry]);
+        if (typeof answer !== "string") update(name, answer[0]!);
+      });
+    }
+    for (const name of listLacking()) {
+      update(name, { ...read(name)!, reason: read(name)!.reason ?? cutReason(reason) });
+    }
   }
 
   #waitFor(asking: Promise<void>, waitMs: number | undefined): Promise<unknown> {
@@ -192,7 +272,7 @@ export class SecretSurvey {
     { entries, members, answers }: Question,
     next?: (member: Peer, holdings: readonly Holding[]) => Answer | Promise<Answer>,
   ): Promise<void> {
-    const { calls, peers } = this.#options;
+    const { calls, methods, peers } = this.#options;
     const asked = members.filter((member) => {
       const { name, state } = member;
       const isOld = name !== peers.self.name &&
@@ -205,7 +285,7 @@ export class SecretSurvey {
     const early = new Map<string, readonly Holding[]>();
     await askThroughDelegates(asked.map(({ name }) => name), {
       calls,
-      method: HOLDINGS,
+      method: methods.holdings,
       request: () => entries,
       onResponse: (name, holdings) => early.set(name, holdings),
     });
@@ -218,9 +298,9 @@ export class SecretSurvey {
 
   /** Asks one member. If it lacks entries, sends them to it and asks again. */
   async #askOne(name: string, entries: readonly Entry[], early?: Answer): Promise<Answer> {
-    const { calls, replication } = this.#options;
+    const { calls, methods, replication } = this.#options;
     const call = async (): Promise<Answer> => {
-      const result = await calls.call(name, HOLDINGS, entries);
+      const result = await calls.call(name, methods.holdings, entries);
       if (!result.ok) return result.failure === "unsupported" ? "too_old" : "unreached";
       return result.response.length === entries.length ? result.response : "unreached";
     };
@@ -232,14 +312,15 @@ export class SecretSurvey {
   }
 
   async #give(to: string, entry: Entry, salted: SaltedValue): Promise<Answer> {
-    const { calls, trust } = this.#options;
+    const { calls, methods, trust } = this.#options;
     try {
-      trust.secretMoving({ event: "secret_given", secret: entry.key, version: entry.counter, to });
+      const secret = labelSecret(entry.collection, entry.key);
+      trust.secretMoving({ event: "secret_given", secret, version: entry.counter, to });
     } catch (error) {
       if (!(error instanceof HostError)) throw error;
       return [{ state: "lacking", reason: "the origin cannot write its audit log" }];
     }
-    const given = await calls.call(to, GIVE, { version: entry, salted });
+    const given = await calls.call(to, methods.give, { version: entry, salted });
     return given.ok ? [given.response] : "unreached";
   }
 
@@ -257,6 +338,7 @@ export class SecretSurvey {
       const { signer } = this.#options.trust.judgeEntry(entry);
       return {
         name: entry.key,
+        ...entry.collection === RECEIVERS && { isReceiver: true },
         version: valueVersion(entry),
         stagedVersion: staged && entry.counter,
         hasPrevious: holdings.some(({ hasPrevious }) => hasPrevious) || undefined,
@@ -271,6 +353,10 @@ export class SecretSurvey {
       };
     });
   }
+}
+
+function cutReason(reason: string): string {
+  return truncateUtf8(reason, REASON_MAX_BYTES).text;
 }
 
 function hasNoValue({ version, isUndeleted }: Omit<Holding, "state">): boolean {

@@ -71,7 +71,13 @@ export type AuditedSecretMove =
   & Pick<AuditedSecret, "secret" | "version">
   & (
     | { readonly event: "secret_received"; readonly from: string }
-    | { readonly event: "secret_given"; readonly to: string }
+    | {
+      readonly event: "secret_given";
+      readonly to: string;
+      /** For `gcheck secret send`: who has asked for it. */
+      readonly signer?: string | undefined;
+      readonly author?: AuthorRecord;
+    }
   );
 
 /** The value of a secret that this node has deleted. */

@@ -78,9 +78,9 @@ export class Policy {
       undefined;
   }
 
-  /** Why a secret may not be set here; `undefined` if it may. That counts as an action. */
-  secretRefusal(name: string): string | undefined {
-    const line = `gcheck secret set ${name}`;
+  /** Why a secret may not be set here, or passed on; `undefined` if it may. That counts as an action. */
+  secretRefusal(name: string, command = "secret set"): string | undefined {
+    const line = `gcheck ${command} ${name}`;
     const refusal = this.refusal(line);
     return refusal === undefined || refusal === this.#options.noActionsBecause
       ? refusal

@@ -308,9 +308,19 @@ export class Trust {
     this.#trail.tokenChanged(change);
   }
 
-  /** Why this node accepts no value of a secret. */
-  secretRefusal(name: string): string | undefined {
-    return this.policy.secretRefusal(name);
+  /** Why this node accepts no value of a secret, or refuses another `command` about it. */
+  secretRefusal(name: string, command?: string): string | undefined {
+    return this.policy.secretRefusal(name, command);
+  }
+
+  /** Whether a signed request about a stored entry is accepted: its key must be able to write that entry. */
+  judgeRequest(request: Signed, entry: Entry): Admission {
+    const admission = this.#gate.judgeSignature(request);
+    const { limit } = admission;
+    if (!limit || !this.#options.findLimitExcess(entry, limit)) return admission;
+    return told(
+      `the signing key is limited to ${JSON.stringify(limit)}, and could not have set it`,
+    );
   }
 
   /**

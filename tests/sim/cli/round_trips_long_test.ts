@@ -236,6 +236,12 @@ Deno.test("a question takes at most 4 round trips, and a change 6, on one connec
   await run([["secret send f.json", QUESTION]], {
     input: { ...fleetOf(1), secrets: { db: { nodes: "n1", file: "db" } } },
   });
+  await run([
+    ["secret send", QUESTION],
+    ["notify set a.json", CHANGE],
+    ["notify list", QUESTION],
+    ["notify remove ops", CHANGE],
+  ], { input: { notify: [{ name: "ops", webhook: "http://receiver.test/hook" }] } });
   await run([["secret rollback db", CHANGE], ["secret remove db", CHANGE]]);
   n2.kill();
   await world.pass(60_000);

@@ -595,14 +595,21 @@ export class WorldDaemon {
           ? Promise.reject(new HostError(`${path} cannot be written: no space left on device`))
           : Promise.resolve(void files.set(path, text)),
       readSecrets: () => Promise.resolve({ directories: [], files: new Map(this.ownSecrets) }),
-      secretStore: () => ({
-        readAll: () => new Map(this.secretFiles),
-        write: (name, text) =>
-          this.disk.isFull
-            ? Promise.reject(new HostError("no space left on device"))
-            : Promise.resolve(void this.secretFiles.set(name, text)),
-        remove: (name) => Promise.resolve(void this.secretFiles.delete(name)),
-      }),
+      secretStore: ({ folder }) => {
+        const prefix = folder ? `${folder}/` : "";
+        return {
+          readAll: () =>
+            new Map(
+              [...this.secretFiles].filter(([path]) => path.replace(/[^/]*$/, "") === prefix)
+                .map(([path, text]) => [path.slice(prefix.length), text]),
+            ),
+          write: (name, text) =>
+            this.disk.isFull
+              ? Promise.reject(new HostError("no space left on device"))
+              : Promise.resolve(void this.secretFiles.set(prefix + name, text)),
+          remove: (name) => Promise.resolve(void this.secretFiles.delete(prefix + name)),
+        };
+      },
       untilAnswered: () => Promise.resolve(),
       stateFile: ({ file }) => ({ purged: "/backups/purged" })[file] ?? file,
       openAppendFile: (path) => ({

@@ -123,6 +123,7 @@ export const REQUESTS: {
     query: DEPLOYMENT_SAMPLES.query,
   }],
   compare_secret: [{ type: "compare_secret", comparison: { content: NONCE, signature: NONCE } }],
+  send_secrets: [{ type: "send_secrets", grant: { content: NONCE, signature: NONCE }, waitMs: 1 }],
   compare_hidden: [{ type: "compare_hidden", schedule: "web", checks: BODIES.checks[0]!.checks }],
   silences: [{ type: "silences" }],
   login_link: [{ type: "login_link" }],

@@ -13,8 +13,14 @@ import { apiOf } from "../daemon_replies.ts";
 /** How long the member may take to get its keys and secrets from the others. */
 const SETTLE_MS = 3_000;
 const POLL_MS = 500;
-/** The types of the notices about trust. */
-const REPORTED = ["list_not_taken", "not_accepted", "keys_differ", "key_skipped"];
+/** The types of the notices about trust and receivers. */
+const REPORTED = [
+  "list_not_taken",
+  "not_accepted",
+  "keys_differ",
+  "key_skipped",
+  "receiver_missing",
+];
 
 /**
  * Warns if the member cannot take the list of keys, refuses entries or lacks secrets, each with its remedy. The

@@ -344,6 +344,6 @@ function checkTarget(
   if (present?.members.length && !hasTarget(present, target)) {
     throw new UsageError(`${why}, so all would lose the secret; nothing was sent`);
   }
-  const remedy = mistyped ? "" : ', so run "gcheck secret send" when one has joined';
+  const remedy = mistyped ? "" : ', so run "gcheck secret send FILE" when one has joined';
   warn(context, `secret ${name}: ${why}; no member stores its value${remedy}`);
 }

@@ -47,6 +47,9 @@ export async function secret(context: ContextOf<"secret">): Promise<number> {
     });
     return EXIT_CODE.ok;
   }
+  if (step === "send" && context.settings.secondArgument === undefined) {
+    return await (await import("./secret_grant.ts")).grantSecrets(context);
+  }
   if (step === "send") return await (await import("./secret_send.ts")).sendSecrets(context, name);
   // The argument may be a value that was typed in the wrong place.
   if (!isSecretName(name)) {
@@ -81,6 +84,17 @@ async function planSet(given: ContextOf<"secret">, name: string): Promise<Secret
   const [known] = await askSecrets(context, name);
   const members = await api.members();
   const current = await readSecretEntry(context, name);
+  requireMembers(context, target, members);
+  const facts = { members, current, present: known?.target && known };
+  return await planSecret(context, { name, target, value }, facts, signer);
+}
+
+/** Raises `UsageError` if the target of a new value is mistaken, or has no member that could store it. */
+export function requireMembers(
+  context: CommandContext,
+  target: Target,
+  members: readonly MemberInfo[],
+): void {
   requireKnownNames(target, members);
   const { mistake, typo, warnings } = reviewTarget(target, members);
   if (mistake || selectMembers(members, target).length === 0) {
@@ -89,8 +103,6 @@ async function planSet(given: ContextOf<"secret">, name: string): Promise<Secret
     throw new UsageError(`${why}; nothing was sent`);
   }
   for (const warning of warnings) warn(context, warning);
-  const facts = { members, current, present: known?.target && known };
-  return await planSecret(context, { name, target, value }, facts, signer);
 }
 
 /** Explains a target whose members were all shut down; undefined if it has no such member. */

@@ -14,6 +14,7 @@ import {
 import {
   describeLoss,
   describeSecretMembers,
+  nameSecret,
   OUTSIDE_MS,
   type SecretInfo,
   type SecretMember,
@@ -21,6 +22,7 @@ import {
 import { plural } from "../../../model/views/text/counts.ts";
 import { table, type TextOptions } from "../../../model/views/text/table.ts";
 import { proseText } from "../../../model/views/text/wrap.ts";
+import type { SecretKind } from "../../../operations/secrets/entry.ts";
 import type { Output } from "../../output.ts";
 import type { SecretChange } from "./secret_plan.ts";
 
@@ -29,10 +31,15 @@ export interface ShownChange extends SecretChange {
   readonly dryRun?: boolean;
 }
 
-/** The output of `secret list`. */
-export function secretsOutput(secrets: readonly SecretInfo[]): Output {
+/** The output of `secret list` and `notify list`. */
+export function secretsOutput(
+  secrets: readonly SecretInfo[],
+  { isReceiver }: SecretKind = {},
+): Output {
   const lines = secrets.map(secretRecord);
-  const none = 'no secrets: add one with "gcheck secret set NAME -target CONDITIONS"\n';
+  const none = isReceiver
+    ? 'no receivers were set with "gcheck notify set FILE"\n'
+    : 'no secrets: add one with "gcheck secret set NAME -target CONDITIONS"\n';
   const text = (options: TextOptions) => {
     const rows = secrets.map(({ name, version, target, members }) => {
       const holders = members.filter(({ state }) => state === (target ? "held" : "refused"))
@@ -61,7 +68,7 @@ export function secretsOutput(secrets: readonly SecretInfo[]): Output {
   };
   return {
     text: (options) => secrets.length === 0 ? proseText(none, options) : text(options),
-    document: { secrets: lines },
+    document: isReceiver ? { receivers: lines } : { secrets: lines },
     lines,
   };
 }
@@ -86,10 +93,12 @@ export function secretChangeText(shown: ShownChange, options: TextOptions): stri
   if (losing.length > 0) {
     details.push(
       `${formatNames(losing, options)}: no longer in the target; ${dryRun ? "would" : "will"} ` +
-        `lose the secret after ${formatDuration(OUTSIDE_MS)}`,
+        (secret.isReceiver
+          ? "stop using it"
+          : `lose the secret after ${formatDuration(OUTSIDE_MS)}`),
     );
   }
-  const head = `secret ${secret.name} ${summarize(shown, options)}`;
+  const head = `${nameSecret(secret)} ${summarize(shown, options)}`;
   return linesText([head, ...details.map((line) => `  ${line}`)], options);
 }
 
@@ -106,6 +115,7 @@ export function secretChangeRecord(shown: ShownChange): SecretChangeRecord {
     shown;
   return {
     secret: name,
+    receiver: shown.secret.isReceiver || undefined,
     version,
     change,
     dry_run: dryRun || undefined,
@@ -126,6 +136,12 @@ export function secretChangeStatus({ secret: { members }, change, dryRun }: Show
     !dryRun && members.some(({ state, isLongDown }) => states.includes(state) && !isLongDown);
   if (has("refused", "replaced", "lacking")) return EXIT_CODE.failed;
   return has("unreached", "too_old") ? EXIT_CODE.unanswered : EXIT_CODE.ok;
+}
+
+/** The exit code of several changes. */
+export function combineStatuses(statuses: readonly number[]): number {
+  return [EXIT_CODE.failed, EXIT_CODE.unanswered].find((it) => statuses.includes(it)) ??
+    EXIT_CODE.ok;
 }
 
 function summarize(shown: ShownChange, options: TextOptions): string {

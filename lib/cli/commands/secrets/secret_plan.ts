@@ -11,7 +11,7 @@
 import type { ReplyOf } from "../../../daemon/api/protocol.ts";
 import { isLoopback } from "../../../base/address.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
-import { isTooOld } from "../../../base/features.ts";
+import { isTooOld, supports } from "../../../base/features.ts";
 import { decodeSecret, encodeExactSecret, SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
@@ -21,6 +21,7 @@ import {
   commitTo,
   encodeComparison,
   encodeSecretDefinition,
+  findCollection,
   readSecretDefinition,
   SALT_BYTES,
   SECRETS,
@@ -136,7 +137,8 @@ export async function planSecret(
     holders.includes(it.name) && !isTargeted(it, wanted.target)
   );
   const version = current.entry?.counter ?? 0;
-  const blank = { name: wanted.name, version, origin: current.node, isSigned: false, members: [] };
+  const { name, isReceiver } = wanted;
+  const blank = { name, isReceiver, version, origin: current.node, isSigned: false, members: [] };
   const chosen = await chooseChange(context, wanted, facts, signer);
   const { isSame } = chosen;
   const planned = {
@@ -147,7 +149,8 @@ export async function planSecret(
     losing: sortNames(losing.map(({ name }) => name)),
   };
   if (planned.change === "unchanged") return unsent(planned);
-  const takesIt = (member: MemberInfo) => isUp(member) && !isTooOld(member);
+  const takesIt = (member: MemberInfo) =>
+    isUp(member) && !isTooOld(member) && (!isReceiver || supports(member, "sharedReceivers"));
   if (targeted.length > 0 && !targeted.some(takesIt)) {
     // No member would have the new version, so those that return could get none.
     const members = targeted.map((member) =>
@@ -254,18 +257,19 @@ export function planSecretRemoval(
   signer: Signer | undefined,
 ): SecretPlan {
   const { name: key } = secret;
+  const collection = findCollection(secret);
   return {
     change: "removed",
     secret,
     version: secret.version + 1,
     async send() {
       const api = apiOf(context);
-      const current = await api.entry(SECRETS, key);
+      const current = await api.entry(collection, key);
       if (current.entry?.value !== undefined || needsSignature(current.entry!, signer)) {
-        const removal = { collection: SECRETS, key, value: undefined };
+        const removal = { collection, key, value: undefined };
         await writerOf(context, signer).write(current, removal, { confirm: false });
       }
-      const [removed] = await askSecrets(context, key);
+      const [removed] = await askSecrets(context, key, secret);
       return { change: "removed", secret: removed!, version: removed!.version };
     },
   };
@@ -331,7 +335,7 @@ async function awaitsCompanions(
 /** Whether the members have this value; undefined if that cannot be known. It sends only a commitment. */
 async function compareValue(
   context: ContextWith<"dryRun">,
-  { name, value }: WantedSecret,
+  { name, value, isReceiver }: WantedSecret,
   signer: Signer | undefined,
   { isOfStaged }: { readonly isOfStaged?: true } = {},
 ): Promise<boolean | undefined> {
@@ -345,7 +349,11 @@ async function compareValue(
   });
   const comparison = { content, signature: await signer?.key.sign(content) ?? new Uint8Array() };
   try {
-    return (await apiOf(context).ask({ type: "compare_secret", comparison })).isSame;
+    return (await apiOf(context).ask({
+      type: "compare_secret",
+      comparison,
+      ...isReceiver && { isReceiver },
+    })).isSame;
   } catch (error) {
     if (error instanceof Forbidden && context.settings.dryRun) return undefined;
     throw error;

@@ -9,13 +9,16 @@ import { hasLargeTemplate, listSecretNames } from "../../../checks/secrets/named
 import type { Entry } from "../../../gossip/replication/entry.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
 import type { Definition } from "../../../operations/schedules/definition.ts";
+import type { SignedGrant } from "../../../operations/secrets/grant.ts";
 import {
+  findCollection,
   readSecretDefinition,
   type SaltedValue,
+  type SecretKind,
   SECRETS,
   valueVersion,
 } from "../../../operations/secrets/entry.ts";
-import type { SecretInfo } from "../../../model/views/secret_model.ts";
+import { nameSecret, type SecretInfo } from "../../../model/views/secret_model.ts";
 import { verifyStored } from "../../access/stored_entries.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, repliesTo } from "../daemon_replies.ts";
@@ -28,8 +31,17 @@ const LIST_SHARE = 0.5;
 const PUT_SHARE = 0.8;
 
 /** All secrets; or the one with a name, also if it is removed. Raises as `repliesTo` does. */
-export function askSecrets(context: CommandContext, name?: string): Promise<SecretInfo[]> {
-  return ask(context, { type: "secrets", name }, LIST_SHARE);
+export function askSecrets(
+  context: CommandContext,
+  name?: string,
+  { isReceiver }: SecretKind = {},
+): Promise<SecretInfo[]> {
+  return ask(context, { type: "secrets", name, ...isReceiver && { isReceiver } }, LIST_SHARE);
+}
+
+/** Has the members pass on the values of a grant, and lists those afterwards. Raises as `repliesTo` does. */
+export function sendGrant(context: CommandContext, grant: SignedGrant): Promise<SecretInfo[]> {
+  return ask(context, { type: "send_secrets", grant, waitMs: 0 }, PUT_SHARE);
 }
 
 /** Writes an entry, and gives its value to the members. Raises as `repliesTo` does. */
@@ -69,7 +81,7 @@ export async function readCurrentVersions(
 
 async function ask(
   context: CommandContext,
-  request: Request<"secrets" | "put_secret">,
+  request: Request<"secrets" | "put_secret" | "send_secrets">,
   share: number,
 ): Promise<SecretInfo[]> {
   const waitMs = Math.floor(context.settings.timeoutMs * share);
@@ -81,10 +93,12 @@ async function ask(
 export async function readSecretEntry(
   context: CommandContext,
   key: string,
+  { isReceiver }: SecretKind = {},
 ): Promise<ReplyOf<"entry">> {
-  const current = await apiOf(context).entry(SECRETS, key);
+  const collection = findCollection({ isReceiver });
+  const current = await apiOf(context).entry(collection, key);
   const decode = () => readSecretDefinition(current.entry) ?? {};
-  const asked = { collection: SECRETS, key, subject: `secret ${key}`, decode };
+  const asked = { collection, key, subject: nameSecret({ name: key, isReceiver }), decode };
   await verifyStored(context, current.entry, asked);
   return current;
 }

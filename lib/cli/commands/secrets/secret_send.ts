@@ -1,10 +1,10 @@
 /**
- * The command `secret send`: sends the secrets of a fleet file to the members that lack them.
+ * The command `secret send FILE`: sends the secrets of a fleet file to the members that lack them.
  *
  * It sends no schedule, and changes no value or target, so an outdated checkout does no harm.
  * @module
  */
-import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
+import { UsageError } from "../../../base/errors.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { isUp } from "../../../model/views/read_model.ts";
 import type { ApplyRecord } from "../../../model/views/records/schedule_records.ts";
@@ -17,6 +17,7 @@ import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { readSource } from "../schedules/fleet_reader.ts";
 import { FleetSecrets, readFleetSecrets } from "./fleet_secrets.ts";
+import { combineStatuses } from "./secret_output.ts";
 import { hasTarget, planSecret, type SecretPlan, selectMembers } from "./secret_plan.ts";
 import { askSecrets, readSecretEntry } from "./secret_requests.ts";
 
@@ -64,8 +65,7 @@ export async function sendSecrets(context: ContextOf<"secret">, path: string): P
   };
   const text = plans.length === 0 ? `no member lacks a secret of ${shownPath(path)}\n` : "";
   printOutput(context, { text: () => text, document: record });
-  return [EXIT_CODE.failed, EXIT_CODE.unanswered].find((it) => secrets.statuses.includes(it)) ??
-    EXIT_CODE.ok;
+  return combineStatuses(secrets.statuses);
 }
 
 function isMissed({ target, members, lostOrigin }: SecretInfo): boolean {

@@ -10,11 +10,13 @@ import type { Target } from "../../../model/target.ts";
 import {
   commitTo,
   encodeSecretDefinition,
+  findCollection,
   matchesCommitment,
   readSecretDefinition,
   SALT_BYTES,
   type SaltedValue,
   type SecretDefinition,
+  type SecretKind,
   SECRETS,
   valueVersion,
 } from "../../../operations/secrets/entry.ts";
@@ -27,7 +29,7 @@ import { askSecrets, putSecret, readSecretEntry } from "./secret_requests.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
 
 /** A secret as it should be. */
-export interface WantedSecret {
+export interface WantedSecret extends SecretKind {
   readonly name: string;
   readonly target: Target;
   /** Absent in a dry run that cannot read it. */
@@ -117,7 +119,7 @@ export class ValueSender {
 
   async #put(current: ReplyOf<"entry">, definition: SecretDefinition): Promise<SecretInfo> {
     const { content } = nextEntry(current, {
-      collection: SECRETS,
+      collection: findCollection(this.#wanted),
       key: this.#wanted.name,
       value: encodeSecretDefinition(definition),
       author: authorOf(this.#context),

@@ -7,7 +7,7 @@ import type { SecretInfo, SecretMember } from "../secret_model.ts";
 import { isoTime } from "../text/times.ts";
 import type { Integer, Time } from "./json_types.ts";
 
-/** One secret of `gcheck secret list`. */
+/** One secret of `gcheck secret list`, or one receiver of `gcheck notify list`. */
 export interface SecretRecord {
   readonly name: string;
   /** Increases each time that the secret is sent or removed. */
@@ -45,7 +45,7 @@ export interface SecretTargetRecord {
 export interface SecretMemberRecord {
   readonly node: string;
   /**
-   * `held`: the member has the newest version. `own_file`: it uses a file from its `secrets-dir` instead.
+   * `held`: the member has the newest version. `own_file`: it uses a file from its `secrets-dir`, or its own receiver, instead.
    * `outside`: it is no longer in the target. `removed`: the secret was removed, and the member has no value.
    * `replaced`: it knows of a newer change. `left`: its daemon was stopped.
    */
@@ -71,6 +71,8 @@ export interface SecretMemberRecord {
 /** What `gcheck secret set`, `secret remove` or `apply` has done to a secret. */
 export interface SecretChangeRecord {
   readonly secret: string;
+  /** True if `secret` is the name of a receiver of `gcheck notify set`. */
+  readonly receiver?: true;
   /** The version after the change; 0 if there is none. */
   readonly version: Integer;
   /**

@@ -15,13 +15,15 @@ export interface NoticeRecord {
    * - `restart_needed`: a reload has not applied some of their settings.
    * - `not_accepted`: they do not accept the signature of a stored entry.
    * - `token_without_paths`: a `check` token was created without `-paths`. It names no members.
+   * - `few_senders`: only they have a receiver, and they are fewer than three.
+   * - `receiver_missing`: they lack the newest version of a receiver of `gcheck notify set`.
    * - `omitted`: they have further notices.
    */
   readonly type: string;
   readonly members: readonly string[];
-  /** For `not_accepted`: `schedule`, `pause`, `token`, `secret`, `silence`, `maintenance`, `ack` or `accept`. */
+  /** For `not_accepted`: `schedule`, `pause`, `token`, `secret`, `receiver`, `silence`, `maintenance`, `ack` or `accept`. */
   readonly kind?: string;
-  /** The name or id of the entry or token. */
+  /** The name or id of the entry, token or receiver. */
   readonly name?: string;
   readonly problem: string;
   readonly remedy: string;

@@ -88,10 +88,13 @@ export class Senders {
 
   /** The senders of a receiver without this node: those that are up, or all that are not forgotten. */
   others(key: string, { withLost = false } = {}): string[] {
-    const names = withLost
-      ? this.#listed(key).filter((name) => this.#members.member(name))
-      : this.#up(key);
+    const names = withLost ? this.listKnown(key) : this.#up(key);
     return names.filter((name) => name !== this.#members.self);
+  }
+
+  /** The senders of a receiver that are not forgotten. */
+  listKnown(key: string): string[] {
+    return this.#listed(key).filter((name) => this.#members.member(name));
   }
 
   /** The senders of a receiver that are up. */

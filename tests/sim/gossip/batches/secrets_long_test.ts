@@ -148,7 +148,7 @@ Deno.test("a full disk is named, an altered file is replaced, and leave deletes"
   assertEquals(holders(world, SECOND), "n2");
 });
 
-Deno.test("with trusted keys nobody hands a secret on, and the status says what to repeat", async () => {
+Deno.test("with trusted keys nobody hands a secret on unasked, and the status says what to run", async () => {
   using world = await cluster({ ...KEYED, trustedKeysFile: "trusted" });
   const [n0] = world.daemons;
   assertMatch((await run(n0, SET, FIRST)).stderr, /not signed.*give -sign/);
@@ -157,8 +157,7 @@ Deno.test("with trusted keys nobody hands a secret on, and the status says what 
   assertEquals(holders(world, FIRST), "n1,n2");
   assertStringIncludes(
     (await n0.gcheck("status")).stdout,
-    `secret db on n3: lacks version 1; to send it, repeat "gcheck secret set db -target 'role=web' ` +
-      '-sign KEYFILE"',
+    'secret db on n3: lacks version 1; to send it, run "gcheck secret send -sign KEYFILE"',
   );
   // Without a signature, a member can neither give another value nor test a guess.
   const [version, salt] = [n0.daemon.replication.find(SECRETS)!.get("db")!, new Uint8Array(32)];

@@ -32,11 +32,11 @@ Deno.test("notify test names a receiver that hangs, unless -timeout ends the wai
   assertStringIncludes(stderr, "within -timeout 5s: a receiver may be slow");
 });
 
-Deno.test("notify test without a receiver names the setting and the reload", async () => {
+Deno.test("notify test without a receiver says how to add one", async () => {
   using world = await DaemonWorld.of(1);
   const { status, stderr } = await world.daemons[0].gcheck("notify test");
   assertEquals(status, 2);
-  assertMatch(stderr, /has no receivers: set notify .* reload/);
+  assertMatch(stderr, /has no receivers: .*notify set FILE/);
 });
 
 Deno.test("notify test warns of a mail server's port that belongs to the other scheme", async () => {

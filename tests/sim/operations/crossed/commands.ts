@@ -176,6 +176,8 @@ export const UNRELATED: readonly string[] = [
   ...["plan", "deploy", "rollback"],
   // To a schedule it is a `secret set`.
   ...["secret rollback", "secret send"],
+  // They only configure the notifier, as a reload does.
+  ...["notify set", "notify list", "notify remove"],
   // The faults shut down and start the members.
   ...["init", "join-token", "join", "leave"],
   ...["token create", "token list", "token revoke"],

@@ -125,10 +125,12 @@ export async function must(at, line, { status = 0, ...options } = {}) {
   return result;
 }
 
-/** The type and the members of each notice in the status. */
-export async function listNotices(at) {
+/** The type and the members of each notice in the status. Only one member of `startCluster` has a receiver. */
+export async function listNotices(at, { ignored = "few_senders" } = {}) {
   const { notices = [] } = JSON.parse((await run(at, "status -o json")).stdout);
-  return notices.map(({ type, members }) => `${type} ${members}`);
+  return notices.filter(({ type }) => type !== ignored).map(({ type, members }) =>
+    `${type} ${members}`
+  );
 }
 
 /** The entry of a list as the `gcheck` of 0.13.0 or a thief makes it. `signer` signs it, whoever the list names. */

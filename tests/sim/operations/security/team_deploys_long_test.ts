@@ -109,7 +109,7 @@ Deno.test("secret set says how a member that is down gets the value in a signed 
   await world.until(n2.stop({ graceMs: 0 }), 30_000);
   await world.pass(5_000);
   const set = "secret set db -nodes n0,n1,n2 -sign ada";
-  assertStringIncludes((await run(n0, set)).text, 'when it returns, repeat "gcheck secret set db');
+  assertStringIncludes((await run(n0, set)).text, 'when it returns, run "gcheck secret send');
   await n2.start();
   await world.pass(60_000);
   assertStringIncludes((await run(n0, "secret list")).text, "2 of 3");
@@ -135,7 +135,7 @@ Deno.test("deploy says at once that a member lacks a secret which nobody passes 
     `would refuse this plan: ${gap}`,
   );
   const { text } = await must(n0, `deploy ${words} -yes`, { ...role, status: 1 });
-  for (const part of [gap, "gcheck secret set db", "nothing was sent"]) {
+  for (const part of [gap, "gcheck secret send", "nothing was sent"]) {
     assertStringIncludes(text, part);
   }
   await setSecret();
@@ -156,7 +156,7 @@ Deno.test("secret send gives a new member its secrets, and an outdated file chan
   const n1 = await addMember(world, "ada");
   await world.pass(15_000);
   const { text } = await run(n0, "status");
-  assertStringIncludes(text, 'to send it, run "gcheck secret send f.json -sign KEYFILE"');
+  assertStringIncludes(text, 'to send it, run "gcheck secret send -sign KEYFILE"');
   assertStringIncludes((await send({ text: "stale", status: 2 })).text, "has another value");
   assertStringIncludes(
     (await send({ input: fleet("1h", "n1"), status: 2 })).text,
