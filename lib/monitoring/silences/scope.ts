@@ -4,7 +4,7 @@
  */
 import { withNearest } from "../../base/near_word.ts";
 import { utf8Length } from "../../base/utf8.ts";
-import { isSuccess, isTolerated, type Severity } from "../../model/check.ts";
+import { isAccepted, isSuccess, isTolerated, type Severity } from "../../model/check.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../../model/views/fleet_model.ts";
 import { awaitsSecondPass } from "../../model/views/fleet/first_passes.ts";
@@ -104,6 +104,12 @@ export function problemsIn(
     for (const { name: check } of run?.firstPasses ? allChecks(info) : []) {
       const subject = { node, schedule, check };
       if (awaitsSecondPass(run, check) && covers(scope, subject)) unknown.push(subject);
+    }
+    // An accepted failure is not resolved, and counts again when its acceptance ends.
+    for (const { check, outcome } of found?.findings ?? []) {
+      const subject = { node, schedule, check };
+      const isHidden = isAccepted(outcome) && !isTolerated(outcome);
+      if (isHidden && covers(scope, subject)) unknown.push(subject);
     }
     const failing = found?.findings.filter(({ flapping, outcome }) =>
       flapping || !isSuccess(outcome) || (isTolerated(outcome) && awaiting.has(info))

@@ -14,6 +14,7 @@ import { h, options, render, useEffect, useState, type VNode } from "../../../ba
 import type { SessionRecord } from "../api/types.ts";
 import { App } from "./app.tsx";
 import { ApiError, describeError, request } from "./data/request.ts";
+import { withRange } from "./data/route.ts";
 import { applyStoredTheme } from "./data/theme.ts";
 import { escaped, shownText } from "./model/words.ts";
 import { Login } from "./views/login.tsx";
@@ -25,6 +26,8 @@ const LOGIN_PREFIX = "#login=";
  * even in another tab.
  */
 const WANTED_KEY = "gossipcheck-wanted";
+/** All tabs share one cookie, so each tab announces its login to the others. */
+const LOGINS = new BroadcastChannel("gossipcheck-login");
 /** The time until the next attempt to reach the daemon. */
 const RETRY_MS = 2_000;
 
@@ -39,7 +42,7 @@ async function enter(): Promise<Access> {
   if (hash.startsWith(LOGIN_PREFIX)) {
     history.replaceState(null, "", localStorage.getItem(WANTED_KEY) ?? "#/");
     const body = { code: hash.slice(LOGIN_PREFIX.length) };
-    await request("session", { method: "POST", body }).catch((error) => {
+    await request("session", { method: "POST", body }).then(announceLogin, (error) => {
       reason = describeError(error);
     });
   }
@@ -51,14 +54,17 @@ async function enter(): Promise<Access> {
   }
 }
 
+function announceLogin(): void {
+  LOGINS.postMessage("login");
+}
+
 function Root(): VNode | null {
   const [access, setAccess] = useState<Access>();
   const retry = () => enter().then(setAccess);
   useEffect(() => {
     retry();
     addEventListener("hashchange", () => location.hash.startsWith(LOGIN_PREFIX) && retry());
-    // Another tab has logged in.
-    addEventListener("storage", ({ key, newValue }) => key === WANTED_KEY && !newValue && retry());
+    LOGINS.addEventListener("message", retry);
   }, []);
   useEffect(() => {
     if (access?.type !== "unreachable") return undefined;
@@ -72,18 +78,30 @@ function Root(): VNode | null {
     }
   }, [access]);
   if (access === undefined) return null;
-  if (access.type !== "in") return <Login reason={access.reason} onLogin={retry} />;
+  const onLogin = () => {
+    announceLogin();
+    return retry();
+  };
+  if (access.type !== "in") return <Login reason={access.reason} onLogin={onLogin} />;
   // Requests that were still in flight may report the end of the same session again.
   const end = (reason: string) =>
     setAccess((now) => now === access ? { type: "out", reason } : now);
-  return <App session={access.session} onEnd={end} />;
+  const { session } = access;
+  // With another token, nothing stays of what the previous one has read.
+  return <App key={`${session.role} ${session.name}`} session={session} onEnd={end} />;
 }
 
-// Every text and tooltip passes through this hook, so that no view can forget to escape user input.
+// Every text and tooltip passes through this hook, so that no view can forget to escape user input. Every link
+// gets the time range here.
 options.vnode = (vnode) => {
-  const node = vnode as { props: string | { title?: unknown } };
-  if (typeof node.props === "string") node.props = shownText(node.props);
-  else if (typeof node.props.title === "string") node.props.title = escaped(node.props.title);
+  const node = vnode as { props: string | { title?: unknown; href?: unknown } };
+  if (typeof node.props === "string") {
+    node.props = shownText(node.props);
+    return;
+  }
+  const { title, href } = node.props;
+  if (typeof title === "string") node.props.title = escaped(title);
+  if (typeof href === "string") node.props.href = withRange(href, location.hash);
 };
 applyStoredTheme();
 render(<Root />, document.getElementById("app")!);

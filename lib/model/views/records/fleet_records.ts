@@ -5,6 +5,7 @@
 import { describeCrash } from "../crash.ts";
 import { isTooOld } from "../../../base/features.ts";
 import type { CheckResult } from "../../check.ts";
+import { isCopy } from "../changes.ts";
 import { listAwaited } from "../fleet/awaited_runs.ts";
 import type {
   FleetStatus,
@@ -90,6 +91,8 @@ export interface MemberStatusRecord {
   readonly drain_reason?: string;
   /** True if the results are not current, but only the last known state. */
   readonly stale?: true;
+  /** For a member that has failed: when the responding member noticed that. */
+  readonly down_since?: Time;
   readonly member_state: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly version?: string;
@@ -198,6 +201,8 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
    * names are included.
    */
   readonly ran_on?: string;
+  /** For a `batch`: the subcommand of `gcheck` that has sent it, such as `run` or `copy`, if that is known. */
+  readonly subcommand?: string;
   /** For a `batch`: the names of its check files. */
   readonly file?: string;
   /** For a `batch`: the number of successful repairs. Absent if there were none. */
@@ -303,6 +308,8 @@ export function memberStatusRecord(
     drain: member.drain && (member.drain.isChanging ? "changing" : "failed"),
     drain_reason: member.drain?.failure,
     stale: member.stale || undefined,
+    ...(member.state === "failed" && member.failedAtMs !== undefined &&
+      { down_since: isoTime(member.failedAtMs) }),
     member_state: member.state,
     tags: member.tags,
     version,
@@ -404,7 +411,8 @@ export function eventRecord(event: TimelineEvent): HistoryEventRecord {
     const repaired = batch.counts?.repaired || undefined;
     const interruption = findInterruption(batch);
     const causes = batch.causes?.map(outcomeRecord);
-    const work = { file: sender?.file, status, repaired, causes };
+    const subcommand = isCopy(batch) ? "copy" : sender?.command;
+    const work = { subcommand, file: sender?.file, status, repaired, causes };
     return { ...head, ...subject, ...work, interruption, author, signer };
   }
   return event.type === "member" ? { ...head, change: event.change, seen_by: event.seenBy } : {

@@ -72,6 +72,8 @@ export interface GraphMarkRecord {
   /** In Unix time. Only a failure has a duration. */
   readonly from_ms: Integer;
   readonly to_ms: Integer;
+  /** True for a failure that has not ended. */
+  readonly ongoing?: true;
   /** Absent for a reboot. */
   readonly schedule?: string;
   /** Only for a failure. */

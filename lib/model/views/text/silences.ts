@@ -14,7 +14,7 @@ import {
   describeAcknowledged,
   describeSilencedMembers,
 } from "./silence_scopes.ts";
-import { timeText } from "./times.ts";
+import { isoSeconds, timeText } from "./times.ts";
 
 /** Maximum number of silences that a batch's notes list. */
 const NOTES_MAX = 5;
@@ -91,9 +91,11 @@ export function silenceNotes(
 ): string[] {
   return silences.filter(({ kind, check = "*" }) =>
     checks.some((name) => kind !== "accept" || matchesPattern(check, name))
-  ).slice(0, NOTES_MAX).map((each) =>
-    truncateUtf8(`${head(each)} silence ${each.id} ${silenceText(each)}`, NOTE_MAX_BYTES).text
-  );
+  ).slice(0, NOTES_MAX).map((each) => {
+    // The reader's time zone may differ from that of the member which writes the note.
+    const note = `${head(each)} silence ${each.id} ${silenceText(each, isoSeconds)}`;
+    return truncateUtf8(note, NOTE_MAX_BYTES).text;
+  });
 }
 
 /** A silence as the history keeps it. */

@@ -25,6 +25,7 @@ export type CheckEventLabel =
   | "restored"
   | "rolled back"
   | "deployed"
+  | "deployed, later rolled back"
   | "repair did not help"
   | "repair failed";
 
@@ -46,7 +47,8 @@ export function labelCheckEvent(record: CheckEvent): CheckEventLabel | undefined
   if (event === "flapping") return "flapping";
   if (event === "held") return "repair blocked";
   if (status === "repaired") {
-    if (record.rolled_back) return "rolled back";
+    // The event has the time of the change.
+    if (record.rolled_back) return "deployed, later rolled back";
     if (record.deployment) return "deployed";
     return undone ? "restored" : undefined;
   }

@@ -229,8 +229,9 @@ export function serveValues(
   });
   calls.serve(MARKS, (request) => {
     const startMs = findStartMs(request);
-    const marks = findMeanings(request) ? store.listMarks(request, startMs) : [];
+    // Read first, so that the end of an ongoing failure has an age of exactly 0.
     const nowMs = store.clock.correct(store.clock.read());
+    const marks = findMeanings(request) ? store.listMarks(request, startMs) : [];
     const findAge = (timeMs: number) =>
       Math.max(0, Math.floor(nowMs - store.clock.correct(Math.max(startMs, timeMs))));
     return {

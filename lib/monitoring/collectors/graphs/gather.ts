@@ -185,6 +185,7 @@ async function readMarks(
     kind: mark.kind,
     from_ms: atMs - mark.fromAgeMs,
     to_ms: atMs - mark.toAgeMs,
+    ...mark.kind === "failure" && mark.toAgeMs === 0 && { ongoing: true as const },
     ...mark.count && { count: mark.count },
     ...mark.kind === "failure" ? { schedule, check } : { schedule: mark.schedule },
   }));

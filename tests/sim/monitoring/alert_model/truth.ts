@@ -180,7 +180,8 @@ export class Truth {
         const member = this.#members.get(node);
         const state = member?.checks.get(check!);
         if (state === undefined || member!.state !== "alive") continue;
-        const last = this.#isAccepted(node, check!) ? 0 : state.last.level;
+        const last = state.last.level;
+        if (last > 0 && this.#isAccepted(node, check!)) continue;
         const shown = Math.min(last, this.#findWorstShown(check!));
         const isLucky = this.#awaitsSecondPass(node, check!) ||
           (last > 0 && this.#hasFirstPass(scheduleOf(check!)));

@@ -126,6 +126,19 @@ Deno.test("an acknowledgement outlasts drains and silences, and covers no later 
   assertEquals((await world.listed()).map(({ kind }) => kind), ["accept"]);
 });
 
+Deno.test("an acknowledgement outlasts an acceptance, unless the check passes meanwhile", async () => {
+  using world = await started({ ...check("c"), ...check("d") });
+  const [n0, n1] = world.daemons;
+  for (const name of ["c", "d"]) n1.break(name);
+  await world.pass(MINUTE);
+  for (const name of ["c", "d"]) await n0.gcheck(`ack base/${name}`);
+  await n0.gcheck("accept base/* -for 2m -comment known");
+  await world.pass(20_000);
+  n1.fix("d");
+  await world.pass(3 * MINUTE);
+  assertEquals((await world.listed()).map(({ kind, check }) => `${kind} ${check}`), ["ack c"]);
+});
+
 Deno.test("a problem that comes back is no longer acknowledged, though others last", async () => {
   for (const scope of ["base/c", "-nodes n1,n2,n3"]) {
     using world = await started({ ...check("c"), ...check("d") }, { repeat: "2m" });

@@ -45,6 +45,13 @@ export function withQuery(path: string, query: PageQuery): string {
   return pairs.length === 0 ? path : `${path}?${new URLSearchParams(pairs)}`;
 }
 
+/** A link with the time range of the view at `hash`, unless it has its own, or leaves the web UI. */
+export function withRange(link: string, hash: string): string {
+  if (!link.startsWith("#/") || !hash.includes("since=")) return link;
+  const route = parseRoute(link);
+  return hrefWith(route, { since: route.query.since ?? parseRoute(hash).query.since });
+}
+
 /** The fragment of a route with some of its parameters changed. */
 export function hrefWith(route: Route, changes: PageQuery): string {
   return href({ ...route, query: { ...route.query, ...changes } });

@@ -23,6 +23,13 @@ export function isYoung(record: AvailabilityRecord): boolean {
   return countRecordedSteps(record) < (record.schedules[0]?.bar.length ?? 0);
 }
 
+/** Whether a bar has any time that is not unknown. Otherwise its availability of 0 says nothing. */
+export function hasResults(bar: Bar): boolean {
+  return bar.some((step) =>
+    step.some((seconds, at) => seconds > 0 && STEP_TONES[at] !== "unknown")
+  );
+}
+
 /** One step of a bar. */
 export interface BarStep {
   readonly fromMs: number;

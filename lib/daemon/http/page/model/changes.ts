@@ -2,7 +2,6 @@
  * What has changed on members: repairs with the files that they replaced, batches, and new versions.
  * @module
  */
-import { isCopy } from "../../../../model/views/changes.ts";
 import type {
   HistoryEventRecord,
   MemberStatusRecord,
@@ -41,10 +40,10 @@ function changesMembers({ event, subject, change = "" }: HistoryEventRecord): bo
 
 /** Whether an event is a plain command such as `uptime`, which may or may not have changed anything. */
 export function isPlainCommand(
-  { event, change, repaired, causes, reason }: HistoryEventRecord,
+  { event, change, repaired, causes, subcommand }: HistoryEventRecord,
 ): boolean {
   return event === "batch" && change === "run" && !repaired && !causes &&
-    !isCopy({ command: reason });
+    subcommand !== "copy";
 }
 
 /** One entry among the latest changes: a batch, or the same repair on some members. */

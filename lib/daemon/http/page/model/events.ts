@@ -150,7 +150,7 @@ export function periodsOf(
     }
     change(node, subject, isGood ? { atMs } : { tone, atMs });
     if (tone !== "repaired") continue;
-    const isDeploy = labelCheckEvent(event) === "deployed";
+    const isDeploy = event.deployment !== undefined;
     periods.push({ node, subject, tone, fromMs: atMs, toMs: atMs, isDeploy });
   }
   for (const { node, results, stale } of members) {

@@ -24,7 +24,7 @@ const LINE_COLORS = [
   "#5fc9a0",
 ];
 
-/** A mark of the API, or the failure of a check that has no graph (`other`). */
+/** A mark of the API, or the failure of another check than that of a graph (`other`). */
 export interface ShownMark extends Omit<GraphMarkRecord, "kind"> {
   readonly kind: GraphMarkRecord["kind"] | "other";
 }
@@ -83,13 +83,15 @@ export function markOtherFailures(
   });
 }
 
-/** The marks of one graph: all but the failures that other graphs show. */
+/** The marks of one graph. The failure of any other check is `other` there. */
 export function selectMarks(
   marks: readonly ShownMark[],
   { schedule, check }: GraphRecord,
 ): ShownMark[] {
-  return marks.filter((mark) =>
-    mark.kind !== (mark.schedule === schedule && mark.check === check ? "other" : "failure")
+  return marks.map((mark) =>
+    mark.kind === "failure" && (mark.schedule !== schedule || mark.check !== check)
+      ? { ...mark, kind: "other" }
+      : mark
   );
 }
 
@@ -109,8 +111,8 @@ export function describeMarksAt(
 /** Marks of one kind and one schedule: `2 deploys of app on web-1, web-2 between 14:02:11 and 14:03:00`. */
 export function describeMarks(marks: readonly [ShownMark, ...ShownMark[]], nowMs: number): string {
   const [{ kind, schedule, check }] = marks;
-  const all = marks.map(({ node, from_ms, to_ms, count }) => (
-    { node, fromMs: from_ms, toMs: to_ms, count }
+  const all = marks.map(({ node, from_ms, to_ms, count, ongoing }) => (
+    { node, fromMs: from_ms, toMs: ongoing ? nowMs : to_ms, count }
   ));
   const list = (key: "node" | "check") => listText([...new Set(marks.map((mark) => mark[key]!))]);
   const noun = kind === "other" ? "failure" : kind;

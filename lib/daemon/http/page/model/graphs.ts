@@ -148,12 +148,17 @@ export function findNearestSample(line: GraphLineRecord, timeMs: number): GraphS
   return findLowest(neighbours, ({ atMs }) => Math.abs(atMs - timeMs));
 }
 
-/** As `findNearestSample`, but undefined in a gap, which begins half an interval beyond the end of a segment. */
+/**
+ * As `findNearestSample`, but undefined in a gap, which begins half an interval beyond the end of a segment. The
+ * last sample of a current line also lasts until its next run is late, because members run at different times.
+ */
 export function findSampleAt(line: GraphLineRecord, timeMs: number): GraphSample | undefined {
-  const segments = line.segments.filter(({ times_ms }) => {
+  const segments = line.segments.filter(({ times_ms }, index) => {
     const [first, last] = [times_ms[0]!, times_ms.at(-1)!];
     const [second, beforeLast] = [times_ms[1] ?? first, times_ms.at(-2) ?? last];
-    return first - (second - first) / 2 <= timeMs && timeMs <= last + (last - beforeLast) / 2;
+    const intervals = line.current && index === line.segments.length - 1 ? 1.5 : 0.5;
+    return first - (second - first) / 2 <= timeMs &&
+      timeMs <= last + (last - beforeLast) * intervals;
   });
   return findNearestSample({ ...line, segments }, timeMs);
 }

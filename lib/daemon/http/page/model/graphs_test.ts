@@ -101,7 +101,7 @@ Deno.test("a member keeps its colour when another goes down, and no two lines sh
   assertEquals(new Set(next.map((node) => after.get(node))).size, 10);
 });
 
-Deno.test("the pointer names the marks near it, without the failures of other checks", () => {
+Deno.test("the pointer names the marks near it, with the failures of other checks apart", () => {
   const at = (second: number) => new Date(2025, 0, 1, 12, 0, second).getTime();
   const mark = (node, kind, [from, to = from], rest = {}) => (
     { node, kind, from_ms: at(from), to_ms: at(to), schedule: "s", ...rest }
@@ -116,6 +116,7 @@ Deno.test("the pointer names the marks near it, without the failures of other ch
   assertEquals(describeMarksAt(marks, { atMs: at(20), slackMs: 2_000, nowMs: at(50) }), [
     "2 deploys of s on a, b between 12:00:19 and 12:00:21",
     "c failing on a from 12:00:00 to 12:00:30",
+    "other failing on b from 12:00:00 to 12:00:30",
   ]);
   const apart = [
     ...[["a", 0], ["b", 20], ["a", 40]].map(([node, from]) =>

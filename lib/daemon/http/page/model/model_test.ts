@@ -33,7 +33,8 @@ import { flappingTexts, sectionsOf } from "./overview.ts";
 import { findSpan } from "./occurrences.ts";
 import { describeMember, failingChecks, listStarts } from "./problems.ts";
 import { listReceivers } from "./receivers.ts";
-import { filterQuery, findsEvent, formatFilter, foundMembers } from "./search.ts";
+import { filterQuery, findsEvent, formatFilter } from "./search.ts";
+import { selectStatus } from "./selection.ts";
 import { describeMaintenanceEnd, describeRemoval, nameFormFields, silencesOf } from "./silences.ts";
 import { memberTone } from "./tones.ts";
 import {
@@ -221,12 +222,15 @@ Deno.test("the overview lists what is new, critical and unacknowledged first, an
     ],
   };
   const lines = (nowMs: number, text?: string) =>
-    sectionsOf(status, nowMs, text).map(({ schedule, listed }) =>
+    sectionsOf(selectStatus(status, { text }), nowMs).map(({ schedule, listed }) =>
       [schedule.name, ...listed.map(({ check }) => check)].join(" ")
     );
   const acknowledged = "mail queue relay";
   assertEquals(lines(10_000), ["audit sshd", "web nginx", "db lag disk", acknowledged, "idle"]);
-  assertEquals(sectionsOf(status, 0, "relay")[0]!.failing[0]!.isKnown, true);
+  assertEquals(
+    sectionsOf(selectStatus(status, { text: "relay" }), 0)[0]!.failing[0]!.isKnown,
+    true,
+  );
   assertEquals(lines(10_000, "rule*9"), ["audit rule_9 rule_19"]);
   const flapping = status.nodes[0]!.results.filter(({ schedule }) => /audit|web/.test(schedule))
     .map((result) => ({ ...result, flapping: true as const }));
@@ -265,8 +269,8 @@ Deno.test("the filter finds a reason, a state, a title and an author", () => {
   ]);
   assertEquals(formatFilter({ text: "a=b" }), '"a=b"');
   const titled = { ...SCHEDULE, checks: [{ ...SCHEDULE.checks[0], title: "Greeting" }] };
-  const { nodes, schedules } = statusOf([HEALTHY, { ...HEALTHY, ...FAILED }], [titled]);
-  const find = (text: string) => foundMembers(text, nodes, schedules).map(({ node }) => node);
+  const status = statusOf([HEALTHY, { ...HEALTHY, ...FAILED }], [titled]);
+  const find = (text: string) => selectStatus(status, { text }).nodes.map(({ node }) => node);
   assertEquals(["down", "greet", "other"].map(find), [["n1"], ["n0", "n1"], []]);
   const event = change(1, "fail", { author: { token: "olga" } });
   assertEquals(["olga", "failing", "ci"].map((text) => findsEvent(text, event)), [
@@ -703,8 +707,8 @@ Deno.test("the latest changes have the batches that changed something, and no pl
     listLatestChanges([], batches, 1_000).map(({ batch, label }) => [batch.batch, label]),
     [["role", "2 changes"], ["copy", "1 change"]],
   );
-  const event = { event: "batch", change: "run", reason: "uptime" };
-  const others = [{ repaired: 1 }, { change: "roll-out" }, { reason: "copy a /a" }];
+  const event = { event: "batch", change: "run", reason: "copy a /a" };
+  const others = [{ repaired: 1 }, { change: "roll-out" }, { subcommand: "copy" }];
   assertEquals(
     [{}, ...others].map((more) => isPlainCommand({ ...event, ...more })),
     [true, false, false, false],

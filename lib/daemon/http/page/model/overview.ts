@@ -4,18 +4,14 @@
  */
 import type {
   CheckStateRecord,
-  RepairRecord,
   StatusRecord,
 } from "../../../../model/views/records/fleet_records.ts";
 import type {
   ScheduledCheckRecord,
   ScheduleRecord,
 } from "../../../../model/views/records/schedule_records.ts";
-import { coversMember, type SilenceRecord } from "../../../../model/views/silence_model.ts";
-import type { PageQuery } from "../data/route.ts";
 import { checksOf, scheduleTone } from "./cells.ts";
 import { compareUrgency, type FailingCheck, failingChecks } from "./problems.ts";
-import { finds } from "./search.ts";
 import { compareTones, type Tone } from "./tones.ts";
 import { compareNaturally, counted, groupsOf } from "./words.ts";
 
@@ -47,42 +43,9 @@ export interface Section {
   readonly others: readonly ScheduledCheckRecord[];
 }
 
-/**
- * Leaves out the schedules, silences and repairs that a filter does not select. The daemon has already applied
- * `target` and `nodes` to the members.
- */
-export function narrowStatus(
-  status: StatusRecord,
-  { target, nodes, text }: PageQuery,
-): StatusRecord {
-  if (!target && !nodes && !text) return status;
-  const members = status.nodes.map(({ node }) => node);
-  const applied = new Set(status.nodes.flatMap(({ schedules }) => schedules));
-  const isFound = (silence: SilenceRecord) =>
-    members.some((node) =>
-      coversMember(silence, node) && finds(text, { ...silence, node, reason: silence.comment })
-    );
-  return {
-    ...status,
-    schedules: status.schedules.filter(({ name }) => text || applied.has(name)),
-    silences: status.silences?.filter(isFound) ?? [],
-    nodes: status.nodes.map((member) => {
-      const isShown = (repair: RepairRecord) => finds(text, { ...repair, node: member.node });
-      const { repairs, repairing } = member;
-      return { ...member, repairs: repairs.filter(isShown), repairing: repairing.filter(isShown) };
-    }),
-  };
-}
-
-/** The sections of a status. With `text`, only the checks that match that filter are included. */
-export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): Section[] {
-  const found = status.nodes.map((member) => (
-    {
-      ...member,
-      results: member.results.filter((result) => finds(text, { node: member.node, ...result })),
-    }
-  ));
-  const all = failingChecks(found, status.silences);
+/** The sections of a status. */
+export function sectionsOf(status: StatusRecord, nowMs: number): Section[] {
+  const all = failingChecks(status.nodes, status.silences);
   return status.schedules.map((schedule): Section => {
     const { name } = schedule;
     const failing = all.filter((each) => each.schedule === name);
@@ -104,11 +67,9 @@ export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): 
       accepted: countChecks(accepted.filter(({ tolerated }) => !tolerated)),
       tolerated: countChecks(accepted.filter(({ tolerated }) => tolerated)),
       waiting: status.nodes.filter(({ waiting }) => waiting?.includes(name)).length,
-      others: checksOf(schedule).filter(({ name: check, title }) =>
-        !names.has(check) && finds(text, { schedule: name, check, title })
-      ),
+      others: checksOf(schedule).filter(({ name }) => !names.has(name)),
     };
-  }).filter(({ failing, others }) => !text || failing.length + others.length > 0).sort((a, b) => {
+  }).sort((a, b) => {
     const first = a.failing[0];
     const second = b.failing[0];
     return (first && second ? compareUrgency(first, second) : Number(!first) - Number(!second)) ||

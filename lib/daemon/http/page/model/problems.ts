@@ -22,7 +22,7 @@ import {
   succeeded,
   type Tone,
 } from "./tones.ts";
-import { groupsOf, numberText } from "./words.ts";
+import { clockText, groupsOf, listText, numberText } from "./words.ts";
 import { isWatched } from "../../../../model/views/fleet/watched.ts";
 
 /** A check that does not succeed on one member. */
@@ -106,6 +106,21 @@ export function describeMember(member: MemberStatusRecord): string {
   const others = rest.filter((result) => outcomeTone(result) === outcomeTone(worst));
   const more = andMore(others.length, { formatCount: numberText });
   return [`${label}: ${worst.schedule}/${worst.check}`, ...more].join(" ");
+}
+
+/** Since when a member is absent, and what failed then: `web-2: down since 14:02:11; web/shop was failing.` */
+export function describeAbsence(member: MemberStatusRecord, nowMs: number): string {
+  const { node, down_since, heard_at, results } = member;
+  const clock = (at: string) => clockText(Date.parse(at), nowMs);
+  const failing = results.filter(({ status }) => status === "fail" || status === "error")
+    .map(({ schedule, check }) => `${schedule}/${check}`);
+  const parts = [
+    down_since
+      ? `down since ${clock(down_since)}`
+      : heard_at && `last results at ${clock(heard_at)}`,
+    failing.length > 0 && `${listText(failing)} ${failing.length === 1 ? "was" : "were"} failing`,
+  ];
+  return `${node}: ${parts.filter(Boolean).join("; ") || "no results"}.`;
 }
 
 /** Whether a failure needs attention. A skipped check does not, because its cause is another failure. */

@@ -7,11 +7,8 @@ import type {
   HistoryEventRecord,
   MemberStatusRecord,
 } from "../../../../model/views/records/fleet_records.ts";
-import type { ScheduleRecord } from "../../../../model/views/records/schedule_records.ts";
 import type { PageQuery } from "../data/route.ts";
-import { checksOf } from "./cells.ts";
 import { eventLabel } from "./events.ts";
-import { memberLabel } from "./tones.ts";
 
 /**
  * Converts the filter's input to parameters: conditions as in `-target`, member names as in `-nodes`, or a
@@ -34,6 +31,16 @@ const LISTED_MEMBERS_MAX = 100;
  */
 export function listSelected(names: ReadonlySet<string> | undefined): string | undefined {
   return names && names.size <= LISTED_MEMBERS_MAX ? [...names].join(",") : undefined;
+}
+
+/** The parameters with which the daemon selects the same members as a filter; undefined if there are none such. */
+export function queryMembers(
+  { target, nodes }: PageQuery,
+  { all, selected }: Record<"all" | "selected", readonly MemberStatusRecord[]>,
+): PageQuery | undefined {
+  if (selected.length === all.length) return { target, nodes };
+  const listed = listSelected(new Set(selected.map(({ node }) => node)));
+  return listed ? { nodes: listed } : undefined;
 }
 
 /** The input of the filter for the parameters of a URL. */
@@ -88,20 +95,4 @@ export function findsEvent(text: string | undefined, event: HistoryEventRecord):
   return finds(text, event) ||
     [eventLabel(event).label, author?.token, author?.user, author?.comment, signer, file]
       .some((title) => title !== undefined && finds(text, { title }));
-}
-
-/** The members whose name or state, one of whose problems, or one of whose checks in `schedules` matches. */
-export function foundMembers(
-  text: string | undefined,
-  members: readonly MemberStatusRecord[],
-  schedules: readonly ScheduleRecord[] = [],
-): MemberStatusRecord[] {
-  const found = schedules.filter((schedule) =>
-    checksOf(schedule).some(({ name, title }) => finds(text, { check: name, title }))
-  );
-  return members.filter((member) =>
-    finds(text, { ...member, title: memberLabel(member) }) ||
-    member.results.some((result) => finds(text, result)) ||
-    found.some(({ name }) => member.schedules.includes(name))
-  );
 }

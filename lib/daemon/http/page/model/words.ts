@@ -94,6 +94,12 @@ export function clockText(timeMs: number, nowMs: number): string {
   return `${time.toDateString().slice(4, 10)}, ${clock.slice(0, 5)}`;
 }
 
+/** A message of a daemon, with its times in ISO 8601 written as by `clockText`. */
+export function withLocalTimes(text: string, nowMs: number): string {
+  const iso = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
+  return text.replaceAll(iso, (at) => clockText(Date.parse(at), nowMs));
+}
+
 /** The short name of the local zone at a time: `EST`, `GMT+1`. */
 export function zoneText(timeMs: number, timeZone?: string): string {
   return new Intl.DateTimeFormat("en", { timeZone, timeZoneName: "short" }).formatToParts(timeMs)

@@ -8,9 +8,16 @@ import { h, type VNode } from "../../../../base/npm/preact.ts";
 import { type ApiResource, useResource } from "../data/resource.ts";
 import { type PageQuery, type Route, withQuery } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
-import { countRecordedSteps, isYoung, listSteps, STEP_TONES, trimSteps } from "../model/bars.ts";
+import {
+  countRecordedSteps,
+  hasResults,
+  isYoung,
+  listSteps,
+  STEP_TONES,
+  trimSteps,
+} from "../model/bars.ts";
 import { TONES } from "../model/tones.ts";
-import { clockText, listText, percentText, stepText } from "../model/words.ts";
+import { clockText, counted, listText, percentText, stepText } from "../model/words.ts";
 import { rangeOf } from "./history.tsx";
 
 /** Reading the availability queries every member, so it is done at most this often. */
@@ -22,15 +29,15 @@ export type ShownAvailability = ApiResource<AvailabilityRecord> & { readonly isS
 /**
  * The availability in the route's time range, starting at the first data. If no range is selected and the
  * cluster is less than an hour old, the finer steps of the hour are used. `query` may have `schedule`,
- * `check`, `target` and `nodes`.
+ * `check`, `target` and `nodes`. Without it, nothing is read.
  */
 export function useAvailability(
   route: Route,
-  query: PageQuery = {},
+  query: PageQuery | undefined,
 ): ShownAvailability {
   const usePeriod = (period: string) =>
     useResource<AvailabilityRecord>(
-      period && withQuery("availability", { period, ...query }),
+      query && period ? withQuery("availability", { period, ...query }) : "",
       ["status"],
       { pauseMs: PAUSE_MS },
     );
@@ -56,16 +63,26 @@ export function Bar(
   const whole = data?.schedules.find((each) => each.schedule === schedule);
   const row = check === undefined ? whole : whole?.checks?.find((each) => each.check === check);
   if (data === undefined || row === undefined) return <div class="past" />;
-  const figure = row.availability === null ? "no data" : percentText(row.availability);
   const applied = members.filter(({ schedules }) => schedules.includes(schedule));
+  const missing = applied.filter(({ node }) => data.unanswered.includes(node)).length;
+  const isKnown = hasResults(row.bar);
+  const figure = isKnown ? percentText(row.availability!) : "no data";
   const all = listSteps(data, row.bar, { members: applied.length, nowMs });
   const steps = isShortened ? trimSteps(all, data.step_ms) : all;
   const startMs = steps[0]!.fromMs;
   const totalLength = steps.reduce((sum, { length }) => sum + length, 0);
   // A warning counts as available, which an orange bar beside "100 %" does not say by itself.
   const hasWarnings = steps.some(({ parts }) => parts.some(({ tone }) => tone === "warning"));
+  // The figure lacks the failures of a member that is down, and so may rise when that member dies.
+  const caption = missing > 0
+    ? `without ${counted(missing, "member")}`
+    : hasWarnings
+    ? "with warnings"
+    : "available";
+  const label = `Availability in the last ${data.period}: ${figure}` +
+    (isKnown && missing > 0 ? `, ${caption}` : "");
   return (
-    <div class="past" role="img" aria-label={`Availability in the last ${data.period}: ${figure}`}>
+    <div class="past" role="img" aria-label={label}>
       <div class="steps">
         {steps.map(({ fromMs, length, filled, parts }, index) => {
           const from = clockText(fromMs, nowMs);
@@ -93,7 +110,7 @@ export function Bar(
         <span>{stepText((startMs + nowMs) / 2, data.period)}</span>
         <span>now</span>
       </div>
-      <small>{row.availability !== null && (hasWarnings ? "with warnings" : "available")}</small>
+      <small>{isKnown && caption}</small>
     </div>
   );
 }

@@ -14,7 +14,7 @@ import {
   useState,
   type VNode,
 } from "../../../../base/npm/preact.ts";
-import { href } from "../data/route.ts";
+import { href, withRange } from "../data/route.ts";
 import { cellOf, type GridColumn } from "../model/cells.ts";
 import { memberLabel, memberTone } from "../model/tones.ts";
 import { counted, widestPx } from "../model/words.ts";
@@ -91,7 +91,7 @@ export function CellGrid(
 
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key === "Enter" && selection) {
-      location.hash = href({ view: "members", name: selection.node });
+      location.hash = withRange(href({ view: "members", name: selection.node }), location.hash);
     }
     const [down, right] = stepOf(event.key, pageRows) ?? [];
     if (down === undefined || right === undefined || event.altKey) return;

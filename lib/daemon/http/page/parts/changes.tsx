@@ -145,7 +145,7 @@ function Row(
       <Clock at={at} />
       <span>
         {files[0]!.undone
-          ? <Badge tone="fail" label="rolled back" />
+          ? <Badge tone="warning" label="changed, later rolled back" />
           : <Badge tone="edit" label="file changed" />}
       </span>
       <div class="lines">

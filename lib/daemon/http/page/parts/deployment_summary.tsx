@@ -13,7 +13,7 @@ import { type ComponentChildren, Fragment, h, type VNode } from "../../../../bas
 import { href } from "../data/route.ts";
 import { Card } from "./layout.tsx";
 import { Badge } from "./marks.tsx";
-import { Elapsed } from "./time.tsx";
+import { Clock, Elapsed } from "./time.tsx";
 
 /** How long a deployment has taken; undefined until it has ended. */
 export function describeDuration({ started_at, ended_at }: DeploymentRecord): string | undefined {
@@ -34,8 +34,9 @@ export function DeploymentSummary({ record }: { record: DeploymentRecord }): VNo
   return (
     <>
       <p class="muted">
-        <code>{id}</code> · <Elapsed at={record.started_at} /> ago ·{" "}
-        {facts.filter(Boolean).join(" · ")}
+        <code>{id}</code> · <Clock at={record.started_at} />, <Elapsed at={record.started_at} />
+        {" "}
+        ago · {facts.filter(Boolean).join(" · ")}
       </p>
       {cause && <p>{cause}</p>}
       {listAftermath(record).map((line) => <p key={line}>{line}</p>)}

@@ -65,8 +65,6 @@ interface Selection {
 
 /** What the graphs of a card have in common, so that they can be read together. */
 export interface SharedAxes extends Pick<PlotInput, "times" | "labelLength" | "fitLabels"> {
-  /** The parameter of the range, which the links to members keep. */
-  readonly since: string | undefined;
   /** The time that is selected in any of them. */
   readonly cursorMs: number | undefined;
   readonly moveCursor: (atMs: number | undefined) => void;
@@ -165,10 +163,7 @@ export function Graph(
         {entries.map(({ node, sample, lack }) => (
           <li key={node} title={sample && `At ${clockText(sample.atMs, toMs)}`}>
             <span class="swatch" style={{ "--tone": colors.get(node) }} />
-            <a
-              class="one-line"
-              href={href({ view: "members", name: node, query: { since: axes.since } })}
-            >
+            <a class="one-line" href={href({ view: "members", name: node })}>
               {node}
             </a>
             <b>{sample ? formatValue(sample.value, graph.unit) : lack}</b>
@@ -216,6 +211,10 @@ function Cursor(
   const slackMs = MARK_SLACK_PX * (times[1] - times[0]) / width;
   // The label moves from the right of the line to its left, so that it never leaves the graph.
   const shift = `${-100 * x / plot.width}%`;
+  const readout = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (readout.current) keepBelowHeader(readout.current);
+  });
   return (
     <div class="cursor" style={{ left: `${x}px`, top: `${top}px`, height: `${height}px` }}>
       {sample && (
@@ -228,7 +227,7 @@ function Cursor(
         />
       )}
       {selected && (
-        <div class="readout" style={{ translate: shift }}>
+        <div ref={readout} class="readout" style={{ translate: shift }}>
           <p>
             {sample && `${sample.node}: `}
             <b>{sample ? describeValue(sample.value, graph.unit) : "No value"}</b>{" "}
@@ -241,6 +240,13 @@ function Cursor(
       )}
     </div>
   );
+}
+
+/** Moves a readout down by as much as the sticky header would hide. */
+function keepBelowHeader(readout: HTMLElement): void {
+  readout.style.marginBottom = "0";
+  const { bottom } = document.querySelector("header")!.getBoundingClientRect();
+  readout.style.marginBottom = `${Math.min(0, readout.getBoundingClientRect().top - bottom)}px`;
 }
 
 function selectAt(

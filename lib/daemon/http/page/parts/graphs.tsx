@@ -122,7 +122,6 @@ function GraphsCard(input: CardInput & GraphsSource & { ofMember: boolean }): VN
               key={period}
               {...{ source, record, colors, ofMember, problems }}
               absent={listed}
-              since={route.query.since}
             />
           </div>
         )}
@@ -174,7 +173,7 @@ interface PlotsInput extends Pick<CardInput, "problems"> {
 
 /** The time axis begins with the oldest sample of all pages. */
 function Plots(
-  { record, since, ...input }: PlotsInput & { record: GraphsRecord; since: string | undefined },
+  { record, ...input }: PlotsInput & { record: GraphsRecord },
 ): VNode {
   const [laterStartMs, setLaterStartMs] = useState<Record<number, number>>({});
   const [labelLength, setLabelLength] = useState(LABEL_LENGTH_MIN);
@@ -185,7 +184,6 @@ function Plots(
     times: [Math.min(startMs, toMs - SPAN_MIN_MS), toMs],
     labelLength,
     fitLabels: (length) => setLabelLength((most) => Math.max(most, length)),
-    since,
     cursorMs,
     moveCursor: setCursorMs,
   };

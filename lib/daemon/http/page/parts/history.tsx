@@ -9,6 +9,7 @@ import type {
   HistoryRecord,
   MemberStatusRecord,
 } from "../../../../model/views/records/fleet_records.ts";
+import type { BatchesRecord } from "../../../../model/views/records/json_types.ts";
 import { describeSilenceEdit } from "../../../../model/views/text/silence_edits.ts";
 import {
   type ComponentChildren,
@@ -20,6 +21,7 @@ import {
 import { type ApiResource, useResource } from "../data/resource.ts";
 import { href, hrefWith, type PageQuery, type Route, withQuery } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
+import { titleBatch } from "../model/batches.ts";
 import {
   eventLabel,
   type EventRow,
@@ -199,7 +201,12 @@ export function Event(
           )}
           {event.batch && (
             <a href={href({ view: "batches", name: event.batch })}>
-              {event.file ?? event.reason ?? event.batch}
+              {event.file || event.reason || <BatchTitle id={event.batch} />}
+            </a>
+          )}
+          {event.deployment && (
+            <a href={href({ view: "deployments", name: event.deployment })}>
+              deployment {event.deployment}
             </a>
           )}
           {isChange(event)
@@ -231,6 +238,12 @@ export function Event(
       </div>
     </div>
   );
+}
+
+/** The command or the files of a batch, whose pause or cancellation has only its id. */
+function BatchTitle({ id }: { id: string }): VNode {
+  const { batches } = useResource<BatchesRecord>("batches", []).data ?? {};
+  return <>{titleBatch(batches?.find(({ batch }) => batch === id) ?? {}) || id}</>;
 }
 
 /** One line for the changes of many checks, until it is opened. */

@@ -1,11 +1,14 @@
 /**
- * The members as a table to sort and to export.
+ * The members as a table to sort, and their export.
  * @module
  */
 import type { MemberStatusRecord } from "../../../../model/views/records/fleet_records.ts";
 import type { SilenceRecord } from "../../../../model/views/silence_model.ts";
 import { Fragment, h, useState, type VNode } from "../../../../base/npm/preact.ts";
-import { href, hrefWith, type Route } from "../data/route.ts";
+import type { HostsRecord } from "../../api/types.ts";
+import { describeError } from "../data/request.ts";
+import { href, hrefWith, type Route, withQuery } from "../data/route.ts";
+import { useShell } from "../data/shell.ts";
 import { useHosts } from "../data/status.tsx";
 import { exportHosts, HOST_COLUMNS, type HostRow, sortHosts } from "../model/hosts.ts";
 import { isInMaintenance } from "../model/silences.ts";
@@ -18,42 +21,49 @@ import { Badge } from "./marks.tsx";
 const ROWS_STEP = 200;
 const COLUMNS = Object.entries(HOST_COLUMNS);
 
+interface HostsInput {
+  readonly route: Route;
+  readonly members: readonly MemberStatusRecord[];
+  readonly silences: readonly SilenceRecord[];
+}
+
+/** The button that downloads some members as CSV, in the order of the parameter `sort`. */
+export function ExportHosts(input: HostsInput): VNode {
+  const { connection, notify } = useShell();
+  const { target, nodes } = input.route.query;
+  const save = () =>
+    connection.request<HostsRecord>(withQuery("hosts", { target, nodes })).then(
+      (record) => download("members.csv", exportHosts(listRows(input, record))),
+      (error) => notify(describeError(error), "problem"),
+    );
+  return (
+    <button type="button" disabled={input.members.length === 0} onClick={save}>Export CSV</button>
+  );
+}
+
+function listRows({ route, members, silences }: HostsInput, record?: HostsRecord): HostRow[] {
+  const hosts = new Map(record?.hosts.map((host) => [host.name, host]));
+  const rows = members.map((status) => ({
+    status,
+    host: hosts.get(status.node),
+    isInMaintenance: isInMaintenance(silences, status.node),
+  }));
+  return sortHosts(rows, route.query.sort ?? "name");
+}
+
 /** The table of some members, in the order of the parameter `sort`. */
-export function HostTable(
-  { route, members, silences }: {
-    route: Route;
-    members: readonly MemberStatusRecord[];
-    silences: readonly SilenceRecord[];
-  },
-): VNode {
+export function HostTable({ route, members, silences }: HostsInput): VNode {
   const { data, error } = useHosts(route.query);
   const [shown, setShown] = useState(ROWS_STEP);
   const { sort = "name" } = route.query;
-  const hosts = new Map(data?.hosts.map((host) => [host.name, host]));
   const showsSignatures = data?.hosts.some((host) => host.requires_signatures);
   const columns = COLUMNS.filter(([name]) => showsSignatures || name !== "signatures");
-  const rows = sortHosts(
-    members.map((status) => ({
-      status,
-      host: hosts.get(status.node),
-      isInMaintenance: isInMaintenance(silences, status.node),
-    })),
-    sort,
-  );
-  const button = (
-    <button
-      type="button"
-      disabled={!data}
-      onClick={() => download("members.csv", exportHosts(rows))}
-    >
-      Export CSV
-    </button>
-  );
+  const rows = listRows({ route, members, silences }, data);
   const lacksUpdates = data?.hosts.every(({ updates_at }) => updates_at === undefined);
   return (
     <>
       {error && <Caution>The facts of the members could not be loaded: {error.message}.</Caution>}
-      <Card title={counted(rows.length, "member")} aside={button}>
+      <Card title={counted(rows.length, "member")}>
         <div class="table">
           <table>
             <thead>

@@ -163,7 +163,8 @@ export function Silence(
     const fields = Array.from(form, ([name, value]) => [name, String(value).trim() || undefined]);
     const { nodes, ...rest } = Object.fromEntries(fields);
     if (!nodes && !rest.schedule && !rest.check) {
-      throw new Error("enter a schedule, a check or members; * in Members covers all");
+      const missing = kind === "maintenance" ? "the members" : "a schedule, a check or members";
+      throw new Error(`enter ${missing}; * in Members covers all`);
     }
     return { kind, nodes: nodes && parseNodePatterns(nodes), ...rest };
   };
@@ -190,7 +191,12 @@ export function Silence(
       <div class="inputs">
         {kind !== "maintenance" && input("Schedule", "schedule", scope.schedule)}
         {kind !== "maintenance" && input("Check", "check", scope.check)}
-        {input("Members", "nodes", scope.nodes?.join(", "))}
+        {input(
+          "Members",
+          "nodes",
+          scope.nodes?.join(", "),
+          kind === "maintenance" ? "web-1, db-* or *" : "all",
+        )}
         {input("Duration", "for", duration, "30m, 2h or 7d")}
         {kind === "silence" && (
           <label>

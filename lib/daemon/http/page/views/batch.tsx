@@ -39,6 +39,7 @@ import {
   hasFurtherLines,
   listText,
   numberText,
+  withLocalTimes,
 } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
 import { HISTORY_PAUSE_MS, originText } from "../parts/history.tsx";
@@ -68,6 +69,7 @@ const CLOCK_SLACK_MS = 60_000;
 export function BatchView({ id }: { id: string }): VNode {
   const resource = useResource<ReportRecord>(`batches/${encodeURIComponent(id)}`, ["batches"]);
   const report = resource.data;
+  const nowMs = useShell().connection.now();
   const state = report && reportState(report);
   // A report has no check names until the first result arrives, so take them from the list.
   const listed = useResource<BatchesRecord>("batches", []).data?.batches
@@ -87,7 +89,9 @@ export function BatchView({ id }: { id: string }): VNode {
       <Loaded resource={resource}>
         {(report) => (
           <>
-            {cautionsOf(report).map((line) => <Caution key={line}>{line}</Caution>)}
+            {cautionsOf(report).map((line) => (
+              <Caution key={line}>{withLocalTimes(line, nowMs)}</Caution>
+            ))}
             <div class="columns">
               <div class="stack">
                 <Progress report={report} state={state!} />

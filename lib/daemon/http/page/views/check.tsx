@@ -13,7 +13,7 @@ import { href, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useCheckStatus } from "../data/status.tsx";
 import { cellOf, checksOf, type GridCell } from "../model/cells.ts";
-import { describeSpan, listOccurrence } from "../model/occurrences.ts";
+import { describeSpan, isSpread, listOccurrence } from "../model/occurrences.ts";
 import { failingChecks, listStarts, type MemberFailure } from "../model/problems.ts";
 import { silencesOf } from "../model/silences.ts";
 import { compareTones, type Tone } from "../model/tones.ts";
@@ -25,6 +25,7 @@ import { ChangesBefore, CheckHistory, FailureStarts, Range } from "../parts/hist
 import { JobRuns } from "../parts/jobs.tsx";
 import { Card, Empty, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
 import { Badge, Counts, Mark } from "../parts/marks.tsx";
+import { Occurrences } from "../parts/occurrences.tsx";
 import { Reason, Remedies, Values } from "../parts/results.tsx";
 import {
   Acknowledge,
@@ -153,10 +154,11 @@ function MemberGroups(
 ): VNode {
   const groups = groupsOf(cells, (cell) => [cell.label, reasonOf(cell)])
     .sort(([a], [b]) => compareTones(a.tone, b.tone));
-  const all = counted(cells.length, "member");
-  const title = failures.length > 0 ? `Fails on ${failures.length} of ${all}` : `On ${all}`;
   return (
-    <Card title={title} aside={<Counts tones={cells.map(({ tone }): Tone => tone)} />}>
+    <Card
+      title={describeReach(failures, cells.length)}
+      aside={<Counts tones={cells.map(({ tone }): Tone => tone)} />}
+    >
       {cells.length === 0 && <Empty>Its schedule applies to no member.</Empty>}
       <div class="rows">
         <Some of={groups} first={6}>
@@ -165,6 +167,16 @@ function MemberGroups(
       </div>
     </Card>
   );
+}
+
+/** `Fails on 1 and warns on 2 of 4 members`. */
+function describeReach(failures: readonly MemberFailure[], members: number): string {
+  const count = (...statuses: string[]) =>
+    failures.filter(({ result }) => statuses.includes(result.status)).length;
+  const text = Object.entries({ fails: count("fail", "error"), warns: count("warning") })
+    .flatMap(([verb, count]) => count > 0 ? `${verb} on ${count}` : []).join(" and ");
+  const all = counted(members, "member");
+  return text === "" ? `On ${all}` : `${text[0]!.toUpperCase()}${text.slice(1)} of ${all}`;
 }
 
 function reasonOf({ tone, member, result }: MemberCell): string | undefined {
@@ -199,11 +211,12 @@ function Group(
           <Members names={[...names]} />
           <span class="muted">
             {label} <Since starts={starts} />
-            {lastResults.length > 0 && describeSpan(lastResults, nowMs)}
+            {lastResults.length > 0 && !isSpread(lastResults) && describeSpan(lastResults, nowMs)}
           </span>
           <ChangesBefore starts={starts} />
         </div>
         <FailureStarts starts={starts} />
+        <Occurrences of={lastResults} noun="last result" />
         {tone === "unknown" && cells.length === 1 && <Reason of={cells[0].result ?? {}} />}
         <Remedies failures={own} />
         <Some of={measured} first={10}>

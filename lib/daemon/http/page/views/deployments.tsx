@@ -23,7 +23,7 @@ import { DeploymentSummary, describeDuration } from "../parts/deployment_summary
 import { Card, Caution, Empty, Fields, Heading, Loaded, Members, Some } from "../parts/layout.tsx";
 import { Badge } from "../parts/marks.tsx";
 import { Difference } from "../parts/results.tsx";
-import { Elapsed } from "../parts/time.tsx";
+import { Clock, Elapsed } from "../parts/time.tsx";
 
 /** The view `#/deployments`. */
 export function DeploymentsView(): VNode {
@@ -85,7 +85,10 @@ export function DeploymentView({ id }: { id: string }): VNode {
                 "Signed by": record.signer,
                 Started: (
                   <>
-                    <Elapsed at={record.started_at} /> ago
+                    <Clock at={record.started_at} />{" "}
+                    <span class="muted">
+                      (<Elapsed at={record.started_at} /> ago)
+                    </span>
                   </>
                 ),
                 Duration: describeDuration(record),

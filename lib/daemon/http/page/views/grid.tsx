@@ -7,8 +7,8 @@ import type { ScheduleRecord } from "../../../../model/views/records/schedule_re
 import { Fragment, h, useMemo, type VNode } from "../../../../base/npm/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import type { Route } from "../data/route.ts";
-import { checksOf, columnsOf } from "../model/cells.ts";
-import { finds, foundMembers } from "../model/search.ts";
+import { columnsOf } from "../model/cells.ts";
+import { selectStatus } from "../model/selection.ts";
 import { compareTones, memberTone, succeeded } from "../model/tones.ts";
 import { compareNaturally } from "../model/words.ts";
 import { CellGrid } from "../parts/cell_grid.tsx";
@@ -49,34 +49,22 @@ function Grid(
   },
 ): VNode {
   const { columns, members } = useMemo(() => {
-    const shown = status.schedules.filter(({ name }) => schedule === "" || name === schedule);
+    const { nodes, schedules } = selectStatus(status, { schedule, text });
     const troubled = new Set(
-      status.nodes.flatMap(({ results }) => results.filter((each) => !succeeded(each)))
+      nodes.flatMap(({ results }) => results.filter((each) => !succeeded(each)))
         .map((each) => each.schedule),
     );
     // Schedules with problems come first, smallest first, so that a large audit does not hide the others.
     const rank = ({ name, checks }: ScheduleRecord) =>
       troubled.has(name) ? checks.length : Number.MAX_SAFE_INTEGER;
-    const all = columnsOf(byName ? shown : shown.sort((a, b) => rank(a) - rank(b)));
-    // The search filters the checks if it matches a check and no member's name. Otherwise it filters the
-    // members.
-    const titles = new Map(
-      shown.map((
-        schedule,
-      ) => [schedule, new Map(checksOf(schedule).map(({ name, title }) => [name, title]))]),
-    );
-    const found = all.filter(({ schedule, check }) =>
-      finds(text, { schedule: schedule.name, check, title: titles.get(schedule)?.get(check) })
-    );
-    const isChecks = found.length > 0 && !status.nodes.some(({ node }) => finds(text, { node }));
-    const members = foundMembers(isChecks ? "" : text, status.nodes)
-      .filter(({ schedules }) => schedule === "" || schedules.includes(schedule))
+    const columns = columnsOf(byName ? schedules : schedules.toSorted((a, b) => rank(a) - rank(b)));
+    const members = nodes
       .map((member) => ({ member, tone: byName ? "pass" : memberTone(member) }))
       .sort((a, b) =>
         compareTones(a.tone, b.tone) || compareNaturally(a.member.node, b.member.node)
       )
       .map(({ member }) => member);
-    return { columns: isChecks ? found : all, members };
+    return { columns, members };
   }, [status, schedule, text, byName]);
   if (status.schedules.length === 0) return <FirstSchedule />;
   if (members.length === 0 || columns.length === 0) return <Empty>No member is selected.</Empty>;

@@ -22,7 +22,7 @@ import { useHosts, useStatus } from "../data/status.tsx";
 import { lacksRun } from "../model/cells.ts";
 import { periodsOf } from "../model/events.ts";
 import { describeSignatures, describeUpdates } from "../model/hosts.ts";
-import { failingChecks, type MemberFailure, openAbsences } from "../model/problems.ts";
+import { failingChecks, listStarts, type MemberFailure, openAbsences } from "../model/problems.ts";
 import { describeMaintenanceEnd, isInMaintenance, silenceOf } from "../model/silences.ts";
 import {
   compareTones,
@@ -36,7 +36,7 @@ import { describeWork, spanText } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
 import { Changes } from "../parts/changes.tsx";
 import { MemberGraphs } from "../parts/graphs.tsx";
-import { Events, Gaps, Range, Timeline, useHistory } from "../parts/history.tsx";
+import { ChangesBefore, Events, Gaps, Range, Timeline, useHistory } from "../parts/history.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
 import {
   Card,
@@ -115,8 +115,13 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
                   />
                 )}
                 {status && (
-                  <Card title="Changes" aside={<Range route={route} />}>
-                    <Changes route={route} query={{ nodes: name }} first={5} ofOne />
+                  <Card title="Changes and commands" aside={<Range route={route} />}>
+                    <Changes
+                      route={{ ...route, query: { ...route.query, show: "commands" } }}
+                      query={{ nodes: name }}
+                      first={5}
+                      ofOne
+                    />
                   </Card>
                 )}
                 {status && <History member={status} route={route} resource={history} />}
@@ -242,6 +247,11 @@ function Run(
                     ? <Remedies failures={[failure]} />
                     : action && <p class="muted">{describeWork(result, action)}</p>}
                   {output && <Output text={output} />}
+                  {failure && since && (
+                    <p>
+                      <ChangesBefore starts={listStarts([failure])} />
+                    </p>
+                  )}
                 </div>
                 <span class="muted side">
                   {label}

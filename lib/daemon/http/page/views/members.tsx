@@ -7,11 +7,11 @@ import type { SilenceRecord } from "../../../../model/views/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import type { Route } from "../data/route.ts";
-import { foundMembers } from "../model/search.ts";
+import { selectStatus } from "../model/selection.ts";
 import { isInMaintenance } from "../model/silences.ts";
 import { compareNaturally, groupsOf } from "../model/words.ts";
 import { Choice, Filter } from "../parts/controls.tsx";
-import { HostTable } from "../parts/host_table.tsx";
+import { ExportHosts, HostTable } from "../parts/host_table.tsx";
 import { Card, Empty, Heading, Loaded, Some } from "../parts/layout.tsx";
 import { Counts } from "../parts/marks.tsx";
 import { memberTile, Tiles } from "../parts/tiles.tsx";
@@ -29,6 +29,8 @@ export function MembersView({ route }: { route: Route }): VNode {
   const by = route.query.by ?? (tags.includes("role") ? "role" : tags[0] ?? NO_TAG);
   const options = [...new Set([...tags, by, NO_TAG])]
     .map((tag) => [tag, tag === NO_TAG ? "nothing" : tag] as const);
+  const { nodes: members = [], silences = [] } =
+    (resource.data && selectStatus(resource.data, { text: route.query.text })) ?? {};
   const isTable = route.query.as === "table";
   return (
     <>
@@ -43,15 +45,11 @@ export function MembersView({ route }: { route: Route }): VNode {
         {!isTable && (
           <Choice route={route} name="by" label="Group by" value={by} options={options} />
         )}
+        <ExportHosts route={route} members={members} silences={silences} />
         <Filter route={route} />
       </Heading>
       <Loaded resource={resource}>
-        {({ nodes, schedules, silences = [] }) => {
-          const troubled = foundMembers(route.query.text, nodes);
-          // A check that fails selects only the members on which it fails.
-          const members = troubled.length > 0
-            ? troubled
-            : foundMembers(route.query.text, nodes, schedules);
+        {() => {
           if (members.length === 0) return <Empty>No member is selected.</Empty>;
           return isTable
             ? <HostTable route={route} members={members} silences={silences} />

@@ -8,6 +8,7 @@ import type {
   StatusRecord,
 } from "../../../../model/views/records/fleet_records.ts";
 import type { BatchesRecord } from "../../../../model/views/records/json_types.ts";
+import type { ScheduleRecord } from "../../../../model/views/records/schedule_records.ts";
 import { NAMED_MEMBERS_MAX, statusHeadline } from "../../../../model/views/fleet/headline.ts";
 import { receiverProblems } from "../../../../model/views/receiver_model.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../../base/npm/preact.ts";
@@ -16,11 +17,18 @@ import { useResource } from "../data/resource.ts";
 import { href, type PageQuery, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
-import { flappingTexts, narrowStatus, type Section, sectionsOf } from "../model/overview.ts";
+import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
 import { describeExpired } from "../../../../model/views/view/expired.ts";
-import { describeSpan, listOccurrence } from "../model/occurrences.ts";
-import { absences, type FailingCheck, listStarts, openAbsences } from "../model/problems.ts";
-import { finds, foundMembers } from "../model/search.ts";
+import {
+  absences,
+  describeAbsence,
+  type FailingCheck,
+  listStarts,
+  openAbsences,
+} from "../model/problems.ts";
+import { checksOf } from "../model/cells.ts";
+import { queryMembers } from "../model/search.ts";
+import { listFoundSilences, type SelectedStatus, selectStatus } from "../model/selection.ts";
 import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
 import { counted, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, type ShownAvailability, useAvailability } from "../parts/availability.tsx";
@@ -57,11 +65,25 @@ import { FirstSchedule, RunNow, ScheduleNotice } from "./schedules.tsx";
 import { describeDegradations } from "../../../../model/views/degradation.ts";
 import { describeNotice } from "../../../../model/views/view/notices.ts";
 
+/** The availability of the selected members, with what is needed to ask for that of one check. */
+interface SelectedPast extends ShownAvailability {
+  readonly route: Route;
+  /** The parameters that name the selected members; undefined if they are too many. */
+  readonly members: PageQuery | undefined;
+}
+
 /** The view `#/`. */
 export function Overview({ route }: { route: Route }): VNode {
   const resource = useStatus(route.query);
   const { target, nodes: names, text } = route.query;
-  const past = useAvailability(route, { target, nodes: names });
+  const { data } = resource;
+  const selected = useMemo(
+    () => data && selectStatus(data, { target, nodes: names, text }),
+    [data, target, names, text],
+  );
+  const members = selected &&
+    queryMembers(route.query, { all: data!.nodes, selected: selected.nodes });
+  const past = useAvailability(route, text ? members : { target, nodes: names });
   const { batches = [] } = useResource<BatchesRecord>("batches", ["batches"]).data ?? {};
   // The list of batches does not say on which members each has run.
   const isFiltered = Boolean(target || names || text);
@@ -74,16 +96,15 @@ export function Overview({ route }: { route: Route }): VNode {
       <Loaded resource={resource}>
         {(status) => {
           const { schedules, problems } = status;
-          const found = narrowStatus(status, route.query);
-          const { nodes, silences = [] } = found;
-          const shown = { ...status, schedules: found.schedules };
+          const shown = selected!;
+          const silences = listFoundSilences(shown, text);
           const inMaintenance = silences.filter(({ kind, active }) =>
             kind === "maintenance" && active
           );
           return (
             <>
               {/* A verdict on the checks that a search has found would read as one on all. */}
-              {!text && <Headline status={shown} stale={resource.stale} />}
+              {text ? <Found status={shown} /> : <Headline status={shown} stale={resource.stale} />}
               {schedules.length === 0
                 ? <FirstSchedule />
                 : problems.map((line) => <Caution key={line}>Incomplete: {line}.</Caution>)}
@@ -94,13 +115,13 @@ export function Overview({ route }: { route: Route }): VNode {
                 <Caution key={line}>Setup: {line}.</Caution>
               ))}
               <div class="columns">
-                <Sections status={shown} query={route.query} past={past} />
+                <Sections status={shown} all={schedules} past={{ ...past, route, members }} />
                 <div class="stack">
                   <Rollouts batches={batches} />
-                  <Drained status={{ ...status, nodes: foundMembers(text, status.nodes) }} />
+                  <Drained status={{ ...status, nodes: shown.nodes }} />
                   <PastDeploys />
                   <LatestChanges
-                    members={nodes}
+                    members={shown.nodes}
                     batches={isFiltered ? [] : batches}
                     query={route.query}
                   />
@@ -114,6 +135,20 @@ export function Overview({ route }: { route: Route }): VNode {
         }}
       </Loaded>
     </>
+  );
+}
+
+/** How much a search has selected, and the state of that. */
+function Found({ status: { nodes, schedules } }: { status: StatusRecord }): VNode {
+  const checks = schedules.flatMap(checksOf).length;
+  if (nodes.length + checks === 0) {
+    return <Empty>No check, state, reason or member matches this filter.</Empty>;
+  }
+  return (
+    <p class="inline found">
+      <b>The filter selects {counted(checks, "check")} on {counted(nodes.length, "member")}.</b>
+      <Counts tones={nodes.map(memberTone)} labels={{ skipped: "without a schedule" }} />
+    </p>
   );
 }
 
@@ -141,26 +176,28 @@ function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): 
  * remaining schedules. The deployments follow the last failure, and so precede schedules that only warn.
  */
 function Sections(
-  { status, query: { text, nodes: names }, past }: {
-    status: StatusRecord;
-    query: PageQuery;
-    past: ShownAvailability;
+  { status, all, past }: {
+    status: SelectedStatus;
+    /** The schedules of the cluster. */
+    all: readonly ScheduleRecord[];
+    past: SelectedPast;
   },
 ): VNode {
   const { connection } = useShell();
-  const sections = useMemo(() => sectionsOf(status, connection.now(), text), [status, text]);
+  const sections = useMemo(() => sectionsOf(status, connection.now()), [status]);
+  const { nodes: members, named, partial } = status;
+  const { text } = past.route.query;
   const urgent = sections.filter(({ failing }) => failing[0]?.isKnown === false).length;
   const cards = sections.map((each) => (
     <Schedule
       key={each.schedule.name}
       section={each}
-      members={status.nodes}
+      members={members}
       past={past}
+      isPartial={partial.has(each.schedule.name)}
       isFound={!!text}
     />
   ));
-  const members = foundMembers(text, status.nodes);
-  const named = text || names ? members.filter(({ node }) => finds(text, { node })) : [];
   const open = openAbsences(members, status.silences);
   const absent = <Absences key="/absences" members={members} open={open} />;
   const ordered = cards.toSpliced(urgent, 0, <Troubles key="/troubles" members={members} />)
@@ -177,21 +214,24 @@ function Sections(
           <Tiles tiles={named.map(memberTile)} total={named.length} />
         </Card>
       )}
-      {ordered.toSpliced(deploysAt, 0, <Deploys key="/deploys" schedules={status.schedules} />)}
-      {sections.length > 0 && <Legend of={past} />}
-      {text && sections.length + members.length === 0 && (
-        <Empty>No check, reason or member matches this filter.</Empty>
+      {ordered.toSpliced(
+        deploysAt,
+        0,
+        <Deploys key="/deploys" schedules={text ? all : status.schedules} />,
       )}
+      {sections.length > 0 && <Legend of={past} />}
     </div>
   );
 }
 
 function Schedule(
-  { section, members, past, isFound }: {
+  { section, members, past, isFound, isPartial }: {
     section: Section;
     members: readonly MemberStatusRecord[];
-    past: ShownAvailability;
+    past: SelectedPast;
     isFound: boolean;
+    /** Whether only some of the schedule's checks are selected. */
+    isPartial: boolean;
   },
 ): VNode {
   const { schedule, tone, tones, failing, listed, accepted, tolerated, others, waiting } = section;
@@ -230,6 +270,10 @@ function Schedule(
         </div>
         {schedule.job
           ? <JobRuns job={schedule} members={members} />
+          : isPartial
+          ? checks.length === 1 && (
+            <CheckBar {...{ past, members }} schedule={name} check={checks[0]!.name} />
+          )
           : <Bar of={past} members={members} schedule={name} />}
       </div>
       <ScheduleNotice schedule={schedule} />
@@ -264,6 +308,19 @@ function Schedule(
       {isOpen && <Some of={rest} first={20}>{row}</Some>}
     </section>
   );
+}
+
+/** The bar of a schedule would include checks that are not selected. */
+function CheckBar(
+  { past, members, schedule, check }: {
+    past: SelectedPast;
+    members: readonly MemberStatusRecord[];
+    schedule: string;
+    check: string;
+  },
+): VNode {
+  const own = useAvailability(past.route, past.members && { ...past.members, schedule, check });
+  return <Bar of={own} {...{ members, schedule, check }} />;
 }
 
 function Check({ failing }: { failing: FailingCheck }): VNode {
@@ -323,9 +380,6 @@ function Absences(
             const [first] = same;
             const nodes = same.map(({ node }) => node);
             const unseen = nodes.filter((node) => open.includes(node));
-            const heard = same.flatMap(({ node, stale, heard_at }) =>
-              stale ? listOccurrence(node, heard_at) : []
-            );
             const isFailing = first.standing === "failing";
             const isNamed = nodes.length <= NAMED_MEMBERS_MAX;
             return (
@@ -343,10 +397,10 @@ function Absences(
                       label={isFailing ? "incomplete" : memberLabel(first)}
                     />
                   </div>
-                  <p class="muted">
-                    {first.reason && describeError(first.reason)}
-                    {heard.length > 0 && ` Last results ${describeSpan(heard, nowMs)}.`}
-                  </p>
+                  <p class="muted">{first.reason && describeError(first.reason)}</p>
+                  <Some of={same.filter(({ stale, down_since }) => stale || down_since)} first={5}>
+                    {(member) => <p key={member.node}>{describeAbsence(member, nowMs)}</p>}
+                  </Some>
                   {!isNamed && <Members names={nodes} />}
                 </div>
                 {unseen.length > 0

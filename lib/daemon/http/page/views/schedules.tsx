@@ -19,7 +19,7 @@ import { Badge, Counts, Mark } from "../parts/marks.tsx";
 
 /** The view `#/schedules`. */
 export function SchedulesView({ route }: { route: Route }): VNode {
-  const past = useAvailability(route);
+  const past = useAvailability(route, {});
   return (
     <>
       <Heading title="Schedules">
