@@ -73,9 +73,11 @@ export async function grantSecrets(context: Context): Promise<number> {
       after?.members.find((it) => it.node === old.node) ?? old
     );
     const targeted = listLacking(before);
+    // A dry run would advise this very command.
+    const members = dryRun ? now.filter(({ node }) => !targeted.includes(node)) : now;
     const change = targeted.length > 0 ? "resent" : "unchanged";
     return {
-      secret: { ...before, members: now },
+      secret: { ...before, members },
       version: before.version,
       change,
       targeted,

@@ -158,6 +158,7 @@ function summarize(shown: ShownChange, options: TextOptions): string {
     return `${effect}${uncompared ? "; its value was not compared" : ""}; nothing was sent`;
   }
   const reached = members.filter(({ state }) => ["held", "own_file", "removed"].includes(state));
+  if (change === "resent" && reached.length === 0) return "has reached no member that lacks it";
   const what = change === "removed" ? done : `${done}, version ${version}`;
   return `${what}: on ${reached.length} of ${plural(members.filter(isCounted).length, "member")}`;
 }
