@@ -98,7 +98,7 @@ export async function tryGit(host: Container, isInUse: boolean): Promise<void> {
 
 /** A database for the client. Wrong parameters must not restart a server that is in use. */
 export async function tryPostgresql(host: Container, isInUse: boolean): Promise<void> {
-  const local = { name: "shop", password: "{{secrets.odd}}", postgresql_version: 15 };
+  const local = { name: "shop", password: "{{secrets.odd}}" };
   const shop = {
     ...local,
     clients: NETWORKS,

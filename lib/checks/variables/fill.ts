@@ -101,8 +101,9 @@ export interface FillOptions {
  * - `typed`: a string that spells a number or a boolean is converted to it.
  * - `text`: a number or a boolean is converted to a string.
  * - `template`: the result is a template for the nodes.
+ * - `text template`: as `template`, but a number or a boolean is converted to a string.
  */
-type Mode = "value" | "typed" | "text" | "template";
+type Mode = "value" | "typed" | "text" | "template" | "text template";
 
 /** Fills in all texts of a value. Raises `UsageError` with a message that follows a field's name. */
 export function fillIn(value: FieldValue, options: FillOptions): Filled {
@@ -127,7 +128,7 @@ export function fillIn(value: FieldValue, options: FillOptions): Filled {
   let filled = filler.fill(value, "value");
   if (filled === undefined) return { value: null, isOmitted: true };
   const { later } = filler;
-  if (later !== undefined) filled = filler.fill(value, "template")!;
+  if (later !== undefined) filled = fillTemplate(filler, value, kind);
   else if (!isShell && kind !== undefined && valueProblem(kind, filled) !== undefined) {
     const modes = Iterator.from<Mode>(["typed", "text"]);
     filled = modes.map((mode) => filler.fill(value, mode)!)
@@ -136,6 +137,25 @@ export function fillIn(value: FieldValue, options: FillOptions): Filled {
   if (filler.warning !== undefined) warn?.(filler.warning.message, filler.warning.meant);
   const { emptyName } = filler;
   return { value: filled, later, ...emptyName !== undefined && { emptyName } };
+}
+
+/**
+ * Fills in a value that the nodes must finish. A node cannot tell which numbers came from variables, so they are
+ * converted here if the field takes only strings. Raises `UsageError` if such a field still has a number.
+ */
+function fillTemplate(
+  filler: Filler,
+  value: FieldValue,
+  kind: Kind<unknown> | undefined,
+): FieldValue {
+  const template = filler.fill(value, "template")!;
+  const needsStrings = kind !== undefined && valueProblem(kind, template) !== undefined &&
+    valueProblem(kind, textsOf(template)) === undefined;
+  if (!needsStrings) return template;
+  const converted = filler.fill(value, "text template")!;
+  const problem = valueProblem(kind, converted);
+  if (problem !== undefined) throw new UsageError(problem);
+  return converted;
 }
 
 /** Whether any text in a value has double braces. */
@@ -240,7 +260,9 @@ class Filler {
     const texts = quote?.(segments, (message) => {
       this.warning ??= { message };
     });
-    if (mode !== "template") return texts?.join("") ?? withSecretsAsText(segments, place.syntax);
+    if (!mode.endsWith("template")) {
+      return texts?.join("") ?? withSecretsAsText(segments, place.syntax);
+    }
     return writeTemplate(
       reduced.map(({ segment, later }, at) => later ?? texts?.[at] ?? segment.text),
     );
@@ -271,16 +293,17 @@ class Filler {
     const [secret] = this.#keepsReferences ? [] : listReferences(value);
     if (secret !== undefined) {
       this.later ??= shown({ terms: [{ name: secret }] });
-      return withSecretNames(value);
+      return withSecretNames(mode === "text template" ? textsOf(text) : value);
     }
     if (mode === "text") return textsOf(text);
+    if (mode === "text template" && typeof value !== "string") return escapedTexts(textsOf(text));
     if (typeof value === "number" && !BOUND_NAMES.includes(key)) {
       const warning = trailingZeroWarning(String(text));
       if (warning !== undefined) {
         this.warning ??= { message: `has ${shown(expression)}, ${warning}` };
       }
     }
-    if (mode === "template") {
+    if (mode.endsWith("template")) {
       // Write a string as an expression, so that the node can still convert it to a number.
       return typeof value === "string" ? written({ terms: [{ value }] }) : escapedTexts(value);
     }

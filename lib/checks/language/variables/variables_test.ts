@@ -281,3 +281,23 @@ Deno.test("what a batch can make of the values of a node is bounded", () => {
     "field path is one of over 20000 expressions in this batch",
   );
 });
+
+Deno.test("a number beside a value of the member becomes a string if its field needs one", async () => {
+  const checks = await load(
+    `a:
+  type: command
+  command: [echo, "{{node.name}}", "{{vars.port}}", "{{vars.version}}"]
+  environment: { NAME: "{{node.name}}", DEBUG: "{{vars.debug}}" }`,
+    {
+      variableFiles: ["v.yaml"],
+      others: { "v.yaml": "{ port: 80, version: 3.10, debug: false }" },
+    },
+  );
+  const [check] = fillChecks(checks, { node: new Map([["name", "web-1"]]) });
+  assertEquals(check?.fields.command, ["echo", "web-1", "80", "3.10"]);
+  assertEquals(check?.fields.environment, { NAME: "web-1", DEBUG: "false" });
+  assertEquals(
+    await problems('a: { type: command, command: [echo, "{{node.name}}", 80] }'),
+    await problems("a: { type: command, command: [echo, web-1, 80] }"),
+  );
+});
