@@ -3,6 +3,7 @@
  * @module
  */
 import { APT_SIBLINGS } from "./apt_siblings.ts";
+import { APT_START_POLICY } from "./apt_start_policy.ts";
 
 /** Follows the name of a repository in a second line of `find_unavailable`, if its release information has changed. */
 export const CHANGED_RELEASE = " (changed)";
@@ -64,6 +65,7 @@ export const APT_CHANGES: string = `
   ${APT_SCOPE}
   ${KEEP_NEEDED}
   ${APT_SIBLINGS}
+  ${APT_START_POLICY}
   apt_get() {
     step apt-get $scope -q -y -o Dpkg::Use-Pty=0 -o APT::Cmd::Pattern-Only=true \\
       -o APT::Get::AutomaticRemove=false -o Dpkg::Options::=--force-confdef \\
@@ -150,7 +152,27 @@ export const APT_CHANGES: string = `
     scope="$scope -o Dir::State::status=$work/status -o Dir::Cache::pkgcache="
   }
   mark() { step apt-mark manual "$@"; }
-  transact() { change && { [ -z "$purges" ] || step dpkg --purge $purges; }; }
+  # apt also fails for a package that was half configured before, which is no fault of this transaction.
+  is_done_anyway() {
+    grep -q '(half-configured)$' "$work/before" || return
+    dpkg --force-confdef --force-confold --configure -a </dev/null >>"$work/log" 2>&1
+    installed | sort -u >"$work/now"
+    others=$(awk -v installs="$installs" '
+      function bare(text) { sub(/[=:].*/, "", text); return text }
+      BEGIN { for (n = split(installs, words, " "); n > 0; n--) own[bare(words[n])] }
+      FILENAME ~ /before$/ { old[$0]; next }
+      FILENAME ~ /now$/ {
+        has[bare($1), $2]
+        if (!/[)]$/) next
+        if (bare($1) in own || !($0 in old)) exit 1
+        printf " %s", $1
+        next
+      }
+      ($1 == "remove") == ((bare($2), $4) in has) { exit 1 }
+    ' "$work/before" "$work/now" "$work/plan") && [ -n "$others" ] || return
+    note "the installation of$others is still unfinished"
+  }
+  transact() { { change || is_done_anyway || (exit "$status"); } && { [ -z "$purges" ] || step dpkg --purge $purges; }; }
   autoremove() { keep_needed && apt_get -o APT::Get::AutomaticRemove=true autoremove; }
   installed() {
     dpkg-query -W -f '\${binary:Package} \${Version}(\${db:Status-Status})\\n' |

@@ -62,6 +62,23 @@ export function testApt(name: string, options: ContainerOptions = {}): void {
       assertEquals(await versions(), "1-1 3-1 1-1 1-1 1-1");
     });
 
+    await test.step("a service that cannot start yet fails only its own package", async () => {
+      const policy = "/usr/sbin/policy-rc.d";
+      await host.sh(`${MAKE_DEBS} make_deb bystander 1
+        postinst='${policy} builder start || exit 0; echo Job for builder.service failed; exit 1'
+        make_deb builder 1; publish; cp /etc/apt/sources.list /sources
+        echo 'deb [trusted=yes] copy:/repository ./' >/etc/apt/sources.list
+        printf '#!/bin/sh\\nexit 0\\n' | install /dev/stdin ${policy}`);
+      const install = (name, expected, fields = {}) =>
+        assertRole(host, { [name]: { type: "package", name, ...fields } }, expected);
+      await install("builder", /^fail: .*set start_services: false$/);
+      await install("bystander", /^repaired: installed bystander 1/);
+      await install("builder", /^fail: /);
+      await install("builder", /^repaired: /, { start_services: false });
+      assertEquals(await host.sh(`cat ${policy}*`), "#!/bin/sh\nexit 0");
+      await host.sh(`rm ${policy}; mv /sources /etc/apt/sources.list; apt-get update`);
+    });
+
     await test.step("patch -skip-unavailable skips a repository with a new codename", async () => {
       await host.sh(`${MAKE_DEBS} echo 'Codename: one' >>/repository/Release; mv /repository /vendor
         make_deb web 1; dpkg -i /repository/web.deb; make_deb web 2; publish

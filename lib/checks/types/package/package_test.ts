@@ -17,6 +17,9 @@ table("package", {}, { tool: "apt", hasNewLists: true }, [
   [{ recommends: false }, seen(choice({ chosen: offer("2") })), [
     "packages install --recommends=0 a=2",
   ]],
+  [{ start_services: false }, seen(choice({ chosen: offer("2") })), [
+    "packages install --no-start a=2",
+  ]],
   [{}, seen(installed(offer("1")), choice({ chosen: offer("2", "b") }, "b")), [
     "packages install b=2",
   ]],
