@@ -20,7 +20,7 @@ import {
 } from "../../repairs/unit_reload.ts";
 import { unitProgram, type UnitState } from "../../repairs/units.ts";
 import { failureLine } from "../../../model/action_line.ts";
-import { endText, isSettled } from "../../../model/check.ts";
+import { type Check, endText, isSettled } from "../../../model/check.ts";
 import { embedReason } from "../../../model/private_span.ts";
 import { abortReason, pause } from "../../../base/platform/on_abort.ts";
 import { auditStart, makeCall } from "../actions/acting.ts";
@@ -43,6 +43,13 @@ import { planAgain } from "./preparing.ts";
 import type { EditReview } from "./rollback.ts";
 import { readProjectLog, readServiceLog, type ServiceLog } from "./service_log.ts";
 import { type ChangedService, chooseVerb, isRunOnce, recordService } from "./services.ts";
+import {
+  findIgnoredAddress,
+  isSshService,
+  mayChangeSshSocket,
+  readSshAddresses,
+  type SshAddresses,
+} from "./ssh_socket.ts";
 import {
   type ChangeRecord,
   findCrashedPart,
@@ -173,10 +180,12 @@ export class ChangeSteps {
     }, review);
     let failure: ChangeFailure | undefined;
     try {
+      const sshBefore = await this.#readSshAddresses();
       await this.#repair();
       await this.#validate();
       await this.#restart();
       await this.#verify();
+      if (sshBefore) await this.#verifySshAddresses(sshBefore);
       const fingerprints = parts.map((it) => [hashSubject(it.check), hashFingerprint(it)] as const);
       await changes.commit(this.#change, new Map(fingerprints));
       await owed.settleRestarts(this.#listChangedSubjects());
@@ -362,6 +371,24 @@ export class ChangeSteps {
       }
       return await this.#verifyDependents([...after.keys()]);
     }
+  }
+
+  /** Undefined unless this is a change of sshd, a socket listens for it, and no other change may still move that. */
+  async #readSshAddresses(): Promise<SshAddresses | undefined> {
+    const { parts, services } = this.#order;
+    if (!services.some(({ unit }) => isSshService(unit))) return undefined;
+    const isOther = ({ name }: Check) => !parts.some(({ check }) => check.name === name);
+    if (this.#first.allChecks?.().filter(isOther).some(mayChangeSshSocket)) return undefined;
+    return await this.#first.pipeline.units.ask(readSshAddresses).catch(() => undefined);
+  }
+
+  /** Rejects with `StepError` if the socket of sshd ignores its new addresses. A rollback is never refused for that. */
+  async #verifySshAddresses(before: SshAddresses): Promise<void> {
+    if (this.#listCauses().every((name) => this.#first.run.isRollback?.(name))) return;
+    const now = await this.#readSshAddresses();
+    const problem = now && findIgnoredAddress(before, now);
+    const check = this.#order.services.find(({ unit }) => isSshService(unit))!.task.check.name;
+    if (problem) throw StepError.with(`afterwards ${problem}`, { check });
   }
 
   /** In a deployment: the advice for a failed check, if the restarted services have not crashed. */
