@@ -17,7 +17,9 @@ import {
   type Outcome,
   resultOf,
 } from "../../model/check.ts";
-import { abortReason } from "../../base/platform/on_abort.ts";
+import { isUnsynced } from "../../model/start_phase.ts";
+import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
+import { abortReason, untilAborted, within } from "../../base/platform/on_abort.ts";
 import { endAction, runDetachedCommand } from "./actions/acting.ts";
 import { runRecordedCommand } from "./actions/recorded_command.ts";
 import { actionRefusal, checkProblem } from "./authorize.ts";
@@ -202,10 +204,25 @@ async function runProbe(task: Task, probe: Probe, mode: Run["mode"]): Promise<Pr
   const mayHurry = !isChange && (mode === "probe" || !mayAct(task));
   const found = turn && isRecordedCommand(check)
     ? await runRecordedCommand(task, probe)
-    : await task.pipeline.failures.probe(probe, mayHurry ? task.run : {});
+    : await probeCaughtUp(task, probe, mayHurry);
   if (found.outcome.status !== "skipped" || !task.hasRunCommand) return { hasProbed: true, found };
   const reason = `interrupted after its command had started: ${found.outcome.reason}`;
   return { found: { ...found, outcome: { status: "error", reason } } };
+}
+
+/**
+ * Runs a probe. If a check of a batch needs the schedules, and this member has only just started, it waits for them
+ * up to its timeout. A schedule does not wait, since it runs the check again after the catch-up.
+ */
+async function probeCaughtUp(task: Task, probe: Probe, mayHurry: boolean): Promise<CheckResult> {
+  const { pipeline: { failures, startPhase, timers }, run, check, stopping } = task;
+  const probeOnce = () => failures.probe(probe, mayHurry ? run : {});
+  const found = await probeOnce();
+  if (run.schedule !== undefined || !isUnsynced(found.outcome)) return found;
+  probe.slot.release();
+  const catchUp = untilAborted(startPhase?.pending ?? Promise.resolve(), stopping);
+  const isInTime = await within(catchUp, check.timeoutMs ?? CHECK_TIMEOUT_MS, timers);
+  return await probe.slot.take(stopping) && isInTime ? await probeOnce() : found;
 }
 
 /**
