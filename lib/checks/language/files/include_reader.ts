@@ -118,6 +118,8 @@ export class IncludeReader {
   readonly loneNames: Map<string, readonly LoneName[]> = new Map();
   /** Bytes of the files that were read. */
   bytes = 0;
+  /** The first file that includes itself, directly or through other files. Such an include adds nothing. */
+  selfIncluding: string | undefined;
 
   constructor(options: IncludeReaderOptions) {
     this.#options = options;
@@ -171,6 +173,7 @@ export class IncludeReader {
     if (unconditional.size > 0) this.uses = this.uses.filter((use) => !unconditional.has(use));
     const used = this.#used.get(path) ?? new Set();
     const key = caller.isUnused ? "unused" : caller.layers;
+    if (caller.chain.includes(path)) this.selfIncluding ??= file;
     if (used.has(key) || caller.chain.includes(path) || !this.#admit(file, parsed)) return;
     this.#used.set(path, used.add(key));
     const { positions, parts } = parsed;

@@ -507,7 +507,12 @@ class Loader {
       },
     }));
     if (sources.length === 0) {
-      if (this.#problems.length === 0) this.refuse({ message: "the files have no checks" });
+      const file = this.#files.selfIncluding;
+      const problem = file === undefined ? { message: "the files have no checks" } : {
+        file,
+        message: "the file includes itself, and has no checks; include a file that has checks",
+      };
+      if (this.#problems.length === 0) this.refuse(problem);
       return [];
     }
     try {

@@ -129,6 +129,7 @@ Deno.test("a mistake in the use of a role has its place", async () => {
     [include('with: { name: "{{vars.a}}" }'), /in its name, which must be the same/],
     [include('for: "{{vars.a}}", with: {}'), /values by target/],
     ["include: { file: c.yaml, with: { a: 1 } }", /includes itself/],
+    ["include: c.yaml", /includes itself, and has no checks/],
     ["defaults: { type: primary }", /with a type, defaults is a check/],
     ['a: { type: package, name: "a{{vars.c | omit}}" }', /omit leaves out a whole value/],
     ['a: { type: package, name: a, repair: "{{vars.a}}" }', /the same on all members/],
