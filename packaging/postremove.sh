@@ -15,5 +15,11 @@ case $1 in
       find "$folder/" -xdev -mindepth 1 -delete || true
       rm -d "$folder" 2>/dev/null || true
     done
+    # "gcheck init" writes this unit on a host without the package. It would outlive its program.
+    unit=/etc/systemd/system/gossipcheck.service
+    if [ ! -L $unit ] && grep -qsx 'ExecStart=gossipcheckd' $unit; then
+      rm -f $unit
+      [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
+    fi
     ;;
 esac

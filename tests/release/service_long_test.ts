@@ -6,6 +6,7 @@ import {
   assertNotMatch,
   assertStringIncludes,
 } from "@std/assert";
+import { UNIT_TEXT } from "../../lib/cli/service_unit.ts";
 import { basename } from "@std/path";
 import { formatJoinToken, parseJoinToken } from "../../lib/cli/join_token.ts";
 import { print } from "../../scripts/print.ts";
@@ -300,6 +301,11 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
   });
 
   await test.step("a purge deletes state, configuration and key", async () => {
+    // As "gcheck init" writes it if the programs were first installed without the package.
+    await spare.run(
+      { program: "tee", args: ["/etc/systemd/system/gossipcheck.service"] },
+      UNIT_TEXT,
+    );
     await spare.sh("dpkg --purge gossipcheck");
     assertEquals(await spare.sh("find /etc /var/lib /usr -name '*gossipcheck*' -prune"), "");
     await spare.sh(install);
