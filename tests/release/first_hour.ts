@@ -14,12 +14,13 @@ import { TerminalSession } from "../support/terminal.ts";
 const README = Deno.readTextFileSync(`${PROJECT}README.md`);
 const TUTORIAL = Deno.readTextFileSync(`${PROJECT}docs/guide/tutorial.md`);
 
-const OTHER_WAYS = /three other ways[^]*?```sh\n([^`]*)```/.exec(README)[1].split("\n");
-/** A line for the daemon, and the same for the client, as the README says to write it. */
+const INSTALL = Deno.readTextFileSync(`${PROJECT}docs/reference/install.md`);
+const OTHER_WAYS = /## Other ways[^]*?```sh\n([^`]*)```/.exec(INSTALL)[1].split("\n");
+/** A line for the daemon, and the same for the client, as the manual says to write it. */
 const withClient = (line: string) =>
   `${line}\n${line.replaceAll("gossipcheckd", "gcheck").replace("main.ts", "cli.ts")}`;
 
-/** The README's other ways to get the programs, as shell commands for a clone. */
+/** The manual's other ways to get the programs, as shell commands for a clone. */
 export const RUN = withClient(
   `alias gossipcheckd="${OTHER_WAYS[0].replace("main.ts", "$PWD/$&")}"`,
 );

@@ -1,4 +1,4 @@
-/** Types the README's first example as an ordinary user, after each of its three other ways to get the programs. */
+/** Types the README's first example as an ordinary user, after each of the manual's three other ways to get the programs. */
 import { assertEquals } from "@std/assert";
 import { dirname } from "@std/path";
 import { findCompilerCommand, MISSING_FOR_COMPILE } from "../support/compiler.ts";

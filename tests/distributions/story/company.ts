@@ -125,7 +125,7 @@ export class Company implements AsyncDisposable {
 
   /** Runs a line in the repository. Its `stdout` has its errors too. A deploy watches for seconds, not for a minute. */
   run(line: string) {
-    const quicker = /gcheck .*(deploy|rollback) (?!.*-canary-watch)/.test(line)
+    const quicker = /gcheck .*(deploy|rollback) (?!.*-(canary-watch|stage-delay))/.test(line)
       ? `${line} -canary-watch 6s`
       : line;
     const script =
