@@ -198,7 +198,7 @@ function daemonArguments(settings: GossipcheckNodeOptions): string[] {
     `-state-dir=${settings.stateDirectory ?? "none"}`,
     "-log-format=json",
     "-log-level=debug",
-    // Otherwise each batch costs a helper process, and peers in other namespaces are refused.
+    // Otherwise peers in other namespaces are refused.
     "-insecure",
   ];
   return [...lists, ...withDefaults(others, settings.flags ?? [])];

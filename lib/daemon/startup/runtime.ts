@@ -14,6 +14,7 @@ import { DenoHost } from "../../base/deno/host/host.ts";
 import { readMachine } from "../../base/deno/host/machine.ts";
 import { endActionsSync, isActionAlive } from "../../base/deno/process/marked_processes.ts";
 import { StderrLog } from "../../base/deno/log.ts";
+import type { SocketLookup } from "../../base/deno/net/socket_lookup.ts";
 import type { SocketOptions } from "../../base/deno/net/socket_options.ts";
 import { DenoNetwork } from "../../base/deno/net/network.ts";
 import { DenoTlsListener } from "../../base/deno/net/tls_listener.ts";
@@ -100,10 +101,11 @@ function environmentOfActions(
 /** The operating system interfaces of the daemon, on Deno. */
 export function createRuntime(
   settings: DaemonSettings,
-  { log, openFilesMax, socketOptions, root }: {
+  { log, openFilesMax, socketOptions, socketLookup, root }: {
     readonly log: StderrLog;
     readonly openFilesMax: number;
     readonly socketOptions: SocketOptions | undefined;
+    readonly socketLookup: SocketLookup | undefined;
     readonly root: string | undefined;
   },
 ): DaemonRuntime {
@@ -117,7 +119,7 @@ export function createRuntime(
     log: isTrial ? withoutCoveredWarnings(log) : log,
     random: new DenoRandom(),
     timers,
-    network: new DenoNetwork(socketOptions),
+    network: new DenoNetwork(socketOptions, socketLookup),
     host: new DenoHost({
       environment,
       spareTimers: timers,

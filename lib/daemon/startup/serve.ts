@@ -20,6 +20,7 @@ import { keepReturningFreeMemory } from "../../base/deno/startup/free_memory.ts"
 import { StderrLog } from "../../base/deno/log.ts";
 import { LogOutput } from "../../base/deno/log_output.ts";
 import { openServiceManager } from "../../base/deno/host/service_manager.ts";
+import { openSocketLookup, type SocketLookup } from "../../base/deno/net/socket_lookup.ts";
 import { openSocketOptions, type SocketOptions } from "../../base/deno/net/socket_options.ts";
 import { openWaitCalls, type WaitCalls } from "../../base/deno/process/reaper.ts";
 import { type RemainingNeeds, revokePermissions } from "../../base/deno/startup/permissions.ts";
@@ -43,6 +44,7 @@ import { chooseStateRoot, createRuntime } from "./runtime.ts";
 export interface NativeCalls {
   readonly openFilesMax: number;
   readonly socketOptions: SocketOptions | undefined;
+  readonly socketLookup: SocketLookup | undefined;
   readonly serviceManager: ReturnType<typeof openServiceManager>;
   readonly waitCalls: WaitCalls | undefined;
 }
@@ -54,6 +56,7 @@ export function openNativeCalls(): NativeCalls {
   return {
     openFilesMax,
     socketOptions: openSocketOptions(),
+    socketLookup: openSocketLookup(),
     serviceManager: openServiceManager(),
     waitCalls: openWaitCalls(),
   };
@@ -102,7 +105,7 @@ export async function serve(
     readonly onUserSignal: (handle: (signal: string) => void) => void;
   },
 ): Promise<void> {
-  const { openFilesMax, socketOptions, serviceManager, waitCalls } = native;
+  const { openFilesMax, socketOptions, socketLookup, serviceManager, waitCalls } = native;
   // A reload needs the variables after the permission to read them is revoked.
   const variables = readEnvironment();
   const machine = { ...CONFIG_MACHINE, variable: (name: string) => variables[name] };
@@ -140,7 +143,7 @@ export async function serve(
   };
   protect(configuration);
   const runtime = {
-    ...createRuntime(settings, { log, openFilesMax, socketOptions, root }),
+    ...createRuntime(settings, { log, openFilesMax, socketOptions, socketLookup, root }),
     ownPaths: () => [...ownPaths],
   };
   if (settings.checkConfig) {

@@ -10,6 +10,7 @@ import { AddressError, StreamError } from "../../errors.ts";
 import { DATAGRAM_MAX_BYTES, LISTEN_BACKLOG } from "../../limits.ts";
 import { KeyedLimiter } from "../../platform/keyed_limiter.ts";
 import type { SocketOptions } from "./socket_options.ts";
+import type { SocketLookup } from "./socket_lookup.ts";
 import { SocketOwners } from "./socket_owners.ts";
 import { defaultInterfaces4, defaultInterfaces6, ROUTE_FILES } from "./routes.ts";
 import { readThroughShellSync } from "../host/helper.ts";
@@ -42,10 +43,15 @@ const LOOKUPS = { active: 8, total: 8 };
 export class DenoNetwork implements Network {
   readonly #lookups = new KeyedLimiter(LOOKUPS);
   readonly #socketOptions: SocketOptions | undefined;
+  readonly #socketLookup: SocketLookup | undefined;
   #interfaces: readonly InterfaceAddress[] | undefined;
 
-  /** With `socketOptions`, the connections that it opens can discard what they have not sent. */
-  constructor(socketOptions?: SocketOptions) {
+  /**
+   * With `socketOptions`, the connections that it opens can discard what they have not sent. With `socketLookup`,
+   * those that it accepts find the account of their peer without a helper.
+   */
+  constructor(socketOptions?: SocketOptions, socketLookup?: SocketLookup) {
+    this.#socketLookup = socketLookup;
     this.#socketOptions = socketOptions;
   }
 
@@ -63,7 +69,8 @@ export class DenoNetwork implements Network {
   listenStreams(local: Address): StreamListener {
     try {
       const { host: hostname, port } = local;
-      return new DenoStreamListener(Deno.listen({ hostname, port, tcpBacklog: LISTEN_BACKLOG }));
+      const listener = Deno.listen({ hostname, port, tcpBacklog: LISTEN_BACKLOG });
+      return new DenoStreamListener(listener, new SocketOwners(this.#socketLookup));
     } catch (error) {
       throw listenError(error, { local, transport: "TCP" });
     }
@@ -230,11 +237,12 @@ class DenoDatagramSocket implements DatagramSocket {
 
 class DenoStreamListener implements StreamListener {
   readonly #listener: Deno.TcpListener;
-  readonly #owners = new SocketOwners();
+  readonly #owners: SocketOwners;
   #closed = false;
   readonly local: Address;
 
-  constructor(listener: Deno.TcpListener) {
+  constructor(listener: Deno.TcpListener, owners: SocketOwners) {
+    this.#owners = owners;
     this.#listener = listener;
     this.local = addressOf(listener.addr);
   }

@@ -10,6 +10,7 @@ import type { Address, PeerAccount } from "../../platform/runtime.ts";
 import { Batcher } from "../host/batcher.ts";
 import { runHelper } from "../host/helper.ts";
 import { readUserId } from "../startup/own_process.ts";
+import type { ConnectionEnds, SocketLookup } from "./socket_lookup.ts";
 
 /** Lists the established connections. Deno reads /proc only with all permissions. */
 const LIST_CONNECTIONS = "exec grep -hs ' 01 ' /proc/net/tcp /proc/net/tcp6";
@@ -18,14 +19,12 @@ const TABLE_MAX_BYTES = 64 * 1024 * 1024;
 const ATTEMPTS = 3;
 const IPV4_MAPPED = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff);
 
-/** The two ends of a connection, as this program sees them. */
-export interface ConnectionEnds {
-  readonly local: Address;
-  readonly remote: Address;
-}
-
-/** Looks up connections. One helper serves all that wait, and nothing is cached. */
+/**
+ * Looks up connections. If the kernel does not name the one socket, a helper reads the whole table, for all that wait.
+ * Nothing is cached.
+ */
 export class SocketOwners {
+  readonly #lookup: SocketLookup | undefined;
   readonly #batcher = new Batcher<ConnectionEnds, number | undefined>({
     most: Infinity,
     answer: async (connections) => {
@@ -35,13 +34,17 @@ export class SocketOwners {
     },
   });
 
+  constructor(lookup: SocketLookup | undefined) {
+    this.#lookup = lookup;
+  }
+
   /** The account at the other end of an open connection. Never rejects. */
   async findAccount(ends: ConnectionEnds): Promise<PeerAccount> {
     // A connection to an address of its own host comes from that address.
     if (!isLoopback(ends.remote.host) && ends.remote.host !== ends.local.host) return "other";
     try {
       for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-        const userId = await this.#batcher.ask(ends);
+        const userId = this.#lookup?.findPeerUserId(ends) ?? await this.#batcher.ask(ends);
         if (userId === undefined) continue;
         return userId === readUserId() ? "own" : userId === 0 ? "root" : "other";
       }

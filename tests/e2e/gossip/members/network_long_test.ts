@@ -6,6 +6,7 @@ import {
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
+import { openSocketLookup } from "../../../../lib/base/deno/net/socket_lookup.ts";
 import { openSocketOptions } from "../../../../lib/base/deno/net/socket_options.ts";
 import { DenoNetwork } from "../../../../lib/base/deno/net/network.ts";
 import { AddressError, StreamError } from "../../../../lib/base/errors.ts";
@@ -178,4 +179,39 @@ Deno.test("a connection that discards on close sends no more of what the kernel 
   }
   listener.close();
   assertEquals(received.map((total) => total === message.length), [true, false]);
+});
+
+const NOBODY = 65_534;
+const HAS_IPV6 = new DenoNetwork().interfaceAddresses().includes("::1");
+
+Deno.test("the kernel names the owner of an open connection, and of no other socket (needs root)", {
+  ignore: Deno.uid() !== 0,
+}, async () => {
+  const lookup = openSocketLookup()!;
+  const network = new DenoNetwork(undefined, lookup);
+  const pairs = [["127.0.0.1", "127.0.0.1"]];
+  if (HAS_IPV6) pairs.push(["::1", "::1"], ["::", "127.0.0.1"], ["127.0.0.1", "::ffff:127.0.0.1"]);
+  for (const [bound, dialed] of pairs) {
+    const listener = network.listenStreams({ host: bound, port: 0 });
+    const { port } = listener.local;
+    for (const [uid, account] of [[0, "own"], [NOBODY, "other"]]) {
+      const client = new Deno.Command("bash", {
+        ...{ uid, cwd: "/", stdin: "piped" },
+        args: ["-c", `exec 3<>/dev/tcp/${dialed}/${port}; read -r _`],
+      }).spawn();
+      const server = (await listener.accept())!;
+      const ends = { local: { host: server.remote.host, port }, remote: server.remote };
+      assertEquals(lookup.findPeerUserId(ends), uid, `${dialed} to ${bound}`);
+      assertEquals(await server.findPeerAccount!(), account);
+      // For these ends, the kernel finds only the listener.
+      const unconnected = { local: { ...ends.local, port: 1 }, remote: ends.local };
+      assertEquals(lookup.findPeerUserId(unconnected), undefined);
+      await client.stdin.close();
+      await client.status;
+      assertEquals(lookup.findPeerUserId(ends), undefined);
+      assertEquals(await server.findPeerAccount!(), "other");
+      server.close();
+    }
+    listener.close();
+  }
 });
