@@ -10,6 +10,7 @@ import { failureLine } from "../../model/action_line.ts";
 import { endText } from "../../model/check.ts";
 import type { DetachedStart, Host, OrderResult, ShellOptions } from "../../base/platform/host.ts";
 import type { WriterAnswer } from "../../base/platform/writer.ts";
+import type { DockerSession } from "../probes/docker/session.ts";
 import type { OrderStep, WriterFolders, WriterOrder } from "../writer/operations.ts";
 import { programShell } from "./plan_text.ts";
 import { isProgram, type Operation, type RepairPlan } from "./repair.ts";
@@ -38,6 +39,8 @@ export interface CallHost {
   readonly host: Pick<Host, "runShell" | "runWriter">;
   /** Absent without a daemon. */
   readonly writer?: WriterAccess | undefined;
+  /** It forgets what a call may change. */
+  readonly docker?: Pick<DockerSession, "whileWriting"> | undefined;
 }
 
 export interface PlanCallOptions {
@@ -113,13 +116,15 @@ function planAction(
 
 /** Runs a call, and waits for its end. Rejects with `HostError` if it cannot be started. */
 export function runCall(
-  { host, writer }: CallHost,
+  { host, writer, docker }: CallHost,
   call: RepairCall,
   options: ShellOptions,
 ): Promise<OrderResult> {
-  return "shell" in call
-    ? host.runShell(call.shell, options)
-    : host.runWriter(withFolders(call.order, writer), options);
+  const run = () =>
+    "shell" in call
+      ? host.runShell(call.shell, options)
+      : host.runWriter(withFolders(call.order, writer), options);
+  return docker ? docker.whileWriting(run) : run();
 }
 
 /** Runs an order that belongs to no check, such as a restore. Nothing cancels it. Never rejects. */

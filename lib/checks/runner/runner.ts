@@ -8,6 +8,7 @@ import { LinkedAbort, untilAborted } from "../../base/platform/on_abort.ts";
 import { withChangeOrder } from "../../model/change_groups.ts";
 import type { Check, CheckResult } from "../../model/check.ts";
 import { type Probe, Prober } from "../probe.ts";
+import { DockerSession } from "../probes/docker/session.ts";
 import { precedesRestart } from "../repairs/traits.ts";
 import { Secrets } from "../secrets/secrets.ts";
 import { Slots } from "../slots.ts";
@@ -49,8 +50,10 @@ export class Runner {
 
   constructor(options: RunnerOptions) {
     const owed = new Owed(options.owedActions, options.serviceChanges);
-    const shared = { ...options, owed, units: new Units(options), closing: this.#closing.signal };
-    const prober = new Prober(options);
+    const docker = new DockerSession(options);
+    const units = new Units({ ...options, docker });
+    const shared = { ...options, owed, units, docker, closing: this.#closing.signal };
+    const prober = new Prober({ ...options, docker });
     this.#pipeline = {
       ...shared,
       lostPeers: new BoundedMap({ max: LOCKOUTS_MAX }),
@@ -173,5 +176,6 @@ export class Runner {
   close(reason: string): void {
     this.#closing.abort(reason);
     this.#pipeline.replaced?.close();
+    this.#pipeline.docker.forget();
   }
 }

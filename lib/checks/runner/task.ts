@@ -11,6 +11,7 @@ import { isChangingCommand } from "../effects.ts";
 import { digestFields } from "../fields/digest.ts";
 import type { Probe, Prober, ProberOptions } from "../probe.ts";
 import { sha256Of } from "../probes/command_input.ts";
+import type { DockerSession } from "../probes/docker/session.ts";
 import { findType } from "../registry.ts";
 import type { Projection } from "../repairs/projection.ts";
 import type { Operation } from "../repairs/repair.ts";
@@ -106,6 +107,7 @@ export interface RunnerParts extends Omit<RunnerOptions, "detached"> {
   readonly owed: Owed;
   readonly changes: UnendedChanges;
   readonly units: Units;
+  readonly docker: DockerSession;
   /** By the digest of a change that has cut this member off: the members that could connect before it. */
   readonly lostPeers: BoundedMap<string, readonly string[]>;
   readonly detached: DetachedRunner;

@@ -76,7 +76,7 @@ export const MAIN_TRIALS: Record<string, (project: TestProject) => Promise<void>
 /** The further trials of the full run. A comment names the public reports about other tools that one repeats. */
 export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
   // docker/compose#14001, #10907, #10077 and #9211; community.docker#191.
-  async "a project that was started by hand passes, with four calls of docker"(project) {
+  async "a project that was started by hand passes, with three calls of docker"(project) {
     const plain = Array.from({ length: 4 }, (_, at) => [`s${at}`, { image: "shop:1" }]);
     const depends_on = {
       migrate: { condition: "service_completed_successfully" },
@@ -102,7 +102,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     await project.expect(/^pass/, REPAIR).finally(() =>
       project.host.sh("rm /usr/local/bin/docker")
     );
-    assertEquals(await project.host.sh("wc -l </tmp/calls"), "4");
+    assertEquals(await project.host.sh("wc -l </tmp/calls"), "3");
 
     await project.host.sh("docker rm -f shop-web-1; docker pause shop-s0-1");
     await project.expect(/^repaired: .*s0 is paused.*web has no container/, REPAIR);

@@ -129,13 +129,15 @@ export async function runHelper(script: string, options: HelperOptions): Promise
  */
 export function spawnHelper(
   script: string,
-  { args = [], variables = {}, input }: Pick<HelperOptions, "args" | "variables" | "input">,
+  { args = [], variables = {}, input, isStdinPiped }:
+    & Pick<HelperOptions, "args" | "variables" | "input">
+    & { readonly isStdinPiped?: boolean },
 ): Deno.ChildProcess {
   const env = { ...ENVIRONMENT, ...variables, GOSSIPCHECK_HELPER: RESET_OOM_SCORE + script };
   const child = spawnSession(argumentsOf(args), {
     ...IN_ROOT,
     env,
-    stdin: input ? "piped" : "null",
+    stdin: input || isStdinPiped ? "piped" : "null",
   });
   // Ignore write errors. If the script does not read all its input, its output or exit code shows that.
   if (input) ReadableStream.from([input]).pipeTo(child.stdin).catch(() => {});

@@ -31,11 +31,12 @@ import type {
   ShellOptions,
   ShellResult,
 } from "../../platform/host.ts";
+import type { ByteStream } from "../../platform/runtime.ts";
 import { KERNEL_TEXTS_MAX_BYTES } from "../../limits.ts";
 import { DenoAccounts } from "./accounts.ts";
 import { ActionShells, type ActionShellsOptions } from "../process/action_shells.ts";
 import { Batcher } from "./batcher.ts";
-import { mayStart, SHELL_PATH } from "./helper.ts";
+import { killQuietly, mayStart, settledWithin, SHELL_PATH } from "./helper.ts";
 import { BatchedHelper, END_FRAME } from "./batched_helper.ts";
 import { Computer } from "./computer.ts";
 import { DenoFileSurvey } from "./file_survey.ts";
@@ -43,6 +44,7 @@ import { HostFiles, PRINT_FILES } from "./files.ts";
 import { NearbyFiles } from "./nearby_files.ts";
 import { listProcesses } from "./processes.ts";
 import { DenoServices } from "../net/services.ts";
+import { PipeStream } from "../process/pipe_stream.ts";
 import { runAction } from "../process/shell.ts";
 import { Writers } from "../process/writers.ts";
 import { CheckBurst } from "./check_burst.ts";
@@ -53,6 +55,9 @@ const INSPECTIONS_MAX_BYTES = 32 * 1024 * 1024;
 
 /** How long a survey waits while further checks keep starting. Commands in between cause gaps. */
 const SURVEY_WAIT = { maxMs: 500, gapMs: 25 } as const;
+
+/** How long a script may go on after its pipes were closed. */
+const PIPES_GRACE_MS = 1_000;
 
 /** Runs an inspection once for each argument, whose lines become the arguments of the inspection. */
 const INSPECT_EACH = `
@@ -193,6 +198,14 @@ export class DenoHost implements Host {
   runShell(command: string, options: ShellOptions): Promise<ShellResult> {
     this.#nearby?.stop();
     return runAction(command, { ...options, shells: this.#shells });
+  }
+
+  /** Starts a script, and returns its stdin and stdout. */
+  openPipes(script: string): ByteStream {
+    const child = this.#shells.startPiped(script);
+    return new PipeStream(child.stdout, child.stdin, async () => {
+      if (!await settledWithin(child.status, PIPES_GRACE_MS)) killQuietly(child);
+    });
   }
 
   /** Gives an order to a writer. */

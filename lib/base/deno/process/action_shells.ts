@@ -8,7 +8,13 @@ import { HostError } from "../../errors.ts";
 import type { ShellOptions } from "../../platform/host.ts";
 import type { Timers } from "../../platform/runtime.ts";
 import { encodeUtf8 } from "../../utf8.ts";
-import { isHelper, isShellOf, spawnSession, workingDirectory } from "../host/helper.ts";
+import {
+  isHelper,
+  isShellOf,
+  spawnHelper,
+  spawnSession,
+  workingDirectory,
+} from "../host/helper.ts";
 import { markScript } from "./marked_processes.ts";
 import { RESET_OOM_SCORE } from "./oom_score.ts";
 
@@ -156,6 +162,17 @@ export class ActionShells {
     }
     if (!separateErrors) void shell.child.status.then(() => this.#startSpareSoon());
     return shell;
+  }
+
+  /** Starts a helper script in the environment of actions. Its stdin and stdout are pipes. Raises `HostError`. */
+  startPiped(script: string): Deno.ChildProcess {
+    const variables = this.#options.environment;
+    return spawnHelper(this.#linkerExports.join("") + script, {
+      // `quoted` needs a line feed in `$2`.
+      args: ["", "\n"],
+      variables,
+      isStdinPiped: true,
+    });
   }
 
   #spawn(added: Environment, separateErrors = false): ActionShell {

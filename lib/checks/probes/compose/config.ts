@@ -9,6 +9,7 @@ import type { ProbeContext } from "../../probe_context.ts";
 import { nonBlankLines, type ProgramOutput } from "../programs.ts";
 import type { ComposeContainer } from "./containers.ts";
 import { parseOutput, runDocker } from "../docker/client.ts";
+import { readInputs } from "./inputs.ts";
 import { findFolder, listVariableFiles, type ProjectSpec, selectProject } from "./spec.ts";
 
 type ByName<T> = Readonly<Record<string, T>>;
@@ -105,7 +106,8 @@ const NAMESPACES = ["network_mode", "ipc", "pid"] as const;
 /** The characters that JSON has as they are, and that Compose's parser of YAML refuses or changes. */
 const NOT_YAML = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
-function runConfig(
+/** `DockerSession` says for how long an answer is reused. */
+async function runConfig(
   spec: ProjectSpec,
   flags: readonly string[],
   context: ProbeContext,
@@ -119,11 +121,12 @@ function runConfig(
     ? variableFiles.map((path) => path === draft.path ? "/dev/stdin" : path)
     : spec.envFiles;
   const args = selectProject({ ...spec, paths, folder, envFiles });
-  return runDocker([...args, "config", ...flags], context, {
-    folder,
-    stdin: draft?.text,
-    isReread,
-  });
+  const call = { folder, stdin: draft?.text, isReread };
+  const resolve = () => runDocker([...args, "config", ...flags], context, call);
+  const inputs = context.docker && await readInputs(spec, draft?.text, context);
+  if (inputs === undefined) return await resolve();
+  const key = digestConfig(JSON.stringify([args, flags, call, inputs.digest]));
+  return await context.docker!.resolveOnce({ key, isComplete: inputs.isComplete }, resolve);
 }
 
 /** Resolves with `undefined` if Compose does not accept the files. Rejects with `HostError`. */
@@ -194,7 +197,10 @@ export async function hashServices(
   const stdin = JSON.stringify({ ...config, services: Object.fromEntries(services) })
     .replace(NOT_YAML, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
   const args = ["compose", "--file=-", "--profile=*", "config", "--no-normalize", "--hash=*"];
-  const readBack = await hashOnce(stdin, containers, () => runDocker(args, context, { stdin }));
+  const run = () => runDocker(args, context, { stdin });
+  const question = { key: digestConfig(stdin), isComplete: false };
+  const ask = () => context.docker?.resolveOnce(question, run) ?? run();
+  const readBack = await hashOnce(stdin, containers, ask);
   const isReadBack = readBack.code === 0;
   const output = isReadBack ? readBack : await runConfig(spec, ["--hash=*"], context, draft);
   const raw = isReadBack ? config : await readConfig(spec, context, { draft, isRaw: true });

@@ -136,7 +136,7 @@ interface AppliedProject {
   readonly networks?: KnownNetworks;
 }
 
-/** Reads a project. If nothing is amiss, that takes four calls of `docker`, and then three. Rejects with `HostError`. */
+/** Reads a project. If nothing is amiss, that takes three calls of `docker`, and then two. Rejects with `HostError`. */
 export async function readProject(
   spec: ProjectSpec,
   context: ProbeContext,

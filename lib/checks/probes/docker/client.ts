@@ -10,6 +10,7 @@ import { quoteWord } from "../../../base/quote.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
 import type { ProbeContext } from "../../probe_context.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import type { EngineAnswer } from "./engine_connection.ts";
 import { programError, type ProgramOutput } from "../programs.ts";
 
 const OUTPUT_MAX_BYTES = 16 * 1024 * 1024;
@@ -74,11 +75,8 @@ export async function runDocker(
   context: ProbeContext,
   { folder = "/", stdin, isReread }: DockerCall = {},
 ): Promise<ProgramOutput> {
-  const timeoutMs = Math.round(TIMEOUT_SHARE * (context.timeoutMs ?? CHECK_TIMEOUT_MS));
-  const script = `set -- ${[folder, ...args].map(quoteWord).join(" ")}
-${ENTER_PROJECT}
-command -v docker >/dev/null || exit ${NOT_INSTALLED}
-${REQUIRE_STARTED}
+  const timeoutMs = findTimeoutMs(context);
+  const script = `${prepareCall(folder, args)}
 ${isReread ? COPY_INPUT : ""}
 exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
   const { end, output, errors, droppedBytes } = await context.host.runShell(script, {
@@ -91,9 +89,7 @@ exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
     ...stdin !== undefined && { inputs: { 6: encodeUtf8(stdin) } },
   });
   if (end.type === "signaled") throw new HostError(`docker was ended by ${end.signal}`);
-  if (end.type !== "exited") {
-    throw new DockerTimeoutError(`docker did not answer within ${Math.ceil(timeoutMs / 1_000)} s`);
-  }
+  if (end.type !== "exited") throw makeTimeoutError(timeoutMs);
   if (end.code === NOT_INSTALLED) throw new HostError("the program docker is not installed");
   if (end.code === STOPPED) {
     context.isDown?.();
@@ -101,6 +97,37 @@ exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
   }
   if (droppedBytes > 0) throw new HostError(`docker printed more than ${OUTPUT_MAX_BYTES} bytes`);
   return { code: end.code, stdout: output, stderr: errors?.output ?? "" };
+}
+
+/**
+ * Sends a GET request to the engine, through the connection that its readers share. Resolves with `undefined` if there
+ * is none, as if Docker is stopped. Rejects with `DockerTimeoutError`.
+ */
+export async function askEngine(
+  path: string,
+  context: ProbeContext,
+): Promise<EngineAnswer | undefined> {
+  const timeoutMs = findTimeoutMs(context);
+  const script = `${prepareCall("/", ["system", "dial-stdio"])}\nexec docker "$@"`;
+  const answer = await context.docker?.get(path, { script, timeoutMs, signal: context.signal });
+  if (answer === "late") throw makeTimeoutError(timeoutMs);
+  return answer;
+}
+
+/** Shell commands that enter a folder, set the arguments, and exit unless `docker` may be run. */
+function prepareCall(folder: string, args: readonly string[]): string {
+  return `set -- ${[folder, ...args].map(quoteWord).join(" ")}
+${ENTER_PROJECT}
+command -v docker >/dev/null || exit ${NOT_INSTALLED}
+${REQUIRE_STARTED}`;
+}
+
+function findTimeoutMs(context: ProbeContext): number {
+  return Math.round(TIMEOUT_SHARE * (context.timeoutMs ?? CHECK_TIMEOUT_MS));
+}
+
+function makeTimeoutError(timeoutMs: number): DockerTimeoutError {
+  return new DockerTimeoutError(`docker did not answer within ${Math.ceil(timeoutMs / 1_000)} s`);
 }
 
 /** Resolves with the output of a command of Docker itself. Rejects with `HostError` if it fails. */

@@ -8,6 +8,7 @@ import { findPeriodMs, isCrashLoop, mayBeInCrashLoop } from "../crash_loop.ts";
 import { nonBlankLines, programError } from "../programs.ts";
 import type { EndsByName, WorkloadEnd } from "../workloads/workload.ts";
 import { askDocker, parseOutput, runDocker } from "./client.ts";
+import { fetchContainerIds, fetchEvents, fetchObjects } from "./engine.ts";
 
 /** The prefix of the labels that Compose gives its containers. */
 export const LABEL = "com.docker.compose";
@@ -87,7 +88,8 @@ export async function listContainerIds(
   context: ProbeContext,
 ): Promise<string[]> {
   const filters = labels.map((label) => `--filter=label=${label}`);
-  return nonBlankLines(await askDocker(["ps", "-aq", "--no-trunc", ...filters], context));
+  return await fetchContainerIds(labels, context) ??
+    nonBlankLines(await askDocker(["ps", "-aq", "--no-trunc", ...filters], context));
 }
 
 /** Those of the objects `names` that exist. Without a `type`, they may be of any type. */
@@ -97,6 +99,8 @@ export async function inspectObjects(
   type?: "container" | "network" | "volume",
 ): Promise<Map<string, InspectedObject>> {
   if (names.length === 0) return new Map();
+  const fetched = await fetchObjects<InspectedObject>(names, type, context);
+  if (fetched) return fetched;
   const flags = type ? [`--type=${type}`] : [];
   const output = await runDocker(["inspect", ...flags, "--", ...names], context);
   // Docker prints the objects that exist in their order, and names each other one in an error.
@@ -166,10 +170,12 @@ export async function listEndsOfContainers(
 ): Promise<EndsByName> {
   // The client would cut a relative time to whole seconds.
   const until = (context.host.services.clock.wallMs() / 1_000).toFixed(3);
-  const output = await askDocker([
+  const event = ["start", "kill", "die", "stop"];
+  const fetched = await fetchEvents(until, { container: containers, event }, context);
+  const output = fetched ?? await askDocker([
     ...["events", "--since=1", `--until=${until}`],
     ...containers.map((container) => `--filter=container=${container}`),
-    ...["start", "kill", "die", "stop"].map((action) => `--filter=event=${action}`),
+    ...event.map((action) => `--filter=event=${action}`),
     "--format={{json .}}",
   ], context);
   const all = nonBlankLines(output).map(parseOutput<ContainerEvent>);

@@ -47,6 +47,8 @@ export interface ChangeCommand {
   readonly source?: string | undefined;
   /** Whether a first line of that output, if the log of a service follows it, is the public reason. */
   readonly statesReason?: boolean | undefined;
+  /** Set if it writes no file that Compose reads. */
+  readonly keepsFiles?: boolean | undefined;
   /** The id of the change. */
   readonly id: string;
   readonly timeoutMs: number;
@@ -60,7 +62,8 @@ export async function runCommand(task: Task, command: ChangeCommand): Promise<st
   const { call, name, line, source, id, timeoutMs, message } = command;
   using slot = pipeline.checkSlots.slot(run);
   const { options } = makeProbe(task, slot);
-  const ended = await runCall(pipeline, call, {
+  const where = command.keepsFiles ? { host: pipeline.host, writer: pipeline.writer } : pipeline;
+  const ended = await runCall(where, call, {
     id,
     environment: { ...environmentOf({ check, options, message }), ...variables },
     timeoutMs: Math.max(1, Math.round(timeoutMs)),
@@ -102,7 +105,7 @@ export async function validateService(
   if (line === undefined || shell === undefined) return;
   run.audit?.before({ event: "action_started", check: check.name, command: line });
   const command = { ...limits, call: { shell }, name: "validate", source: "validate", line };
-  await runCommand(task, command).catch((error) => {
+  await runCommand(task, { ...command, keepsFiles: project !== undefined }).catch((error) => {
     throw error instanceof StepError ? Object.assign(error, { isRefusal: true }) : error;
   });
 }

@@ -6,7 +6,13 @@
  */
 import { HostError } from "../../../base/errors.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../../../base/limits.ts";
-import { type OrderEnd, runOrder, type WriterAccess } from "../../repairs/calls.ts";
+import {
+  type CallHost,
+  type OrderEnd,
+  runCall,
+  runOrder,
+  type WriterAccess,
+} from "../../repairs/calls.ts";
 import { programShell } from "../../repairs/plan_text.ts";
 import type { ProgramOperation } from "../../repairs/repair.ts";
 import { forFiles, RELOAD_UNITS } from "../../repairs/unit_reload.ts";
@@ -41,6 +47,7 @@ export interface RollbackParts {
   readonly units: Units;
   readonly owed: Pick<Owed, "oweRestart">;
   readonly writer?: WriterAccess;
+  readonly docker?: CallHost["docker"];
   readonly boot?: BootView;
   readonly replaced?: Pick<ReplacedFiles, "markRolledBack">;
 }
@@ -163,11 +170,11 @@ function throwIfFailed(end: OrderEnd): OrderEnd {
 /** Runs a program. Its output is left out of the error, because it may quote a confidential file. */
 export async function runProgram(
   { id, timeoutMs }: Pick<ChangeRecord, "id" | "timeoutMs">,
-  { host }: RollbackParts,
+  parts: RollbackParts,
   program: ProgramOperation,
   name: string,
 ): Promise<void> {
   const options = { id, timeoutMs, environment: {}, outputLimitBytes: ACTION_OUTPUT_MAX_BYTES };
-  const { end } = await host.runShell(programShell(program), options);
+  const { end } = await runCall(parts, { shell: programShell(program) }, options);
   if (!hasSucceeded({ end })) throw new HostError(`${name} ended with ${endText(end)}`);
 }

@@ -133,7 +133,10 @@ export interface ChangeResult {
   readonly failure?: ChangeFailure;
 }
 
-type StepCommand = Pick<ChangeCommand, "call" | "name" | "line" | "source" | "statesReason">;
+type StepCommand = Pick<
+  ChangeCommand,
+  "call" | "name" | "line" | "source" | "statesReason" | "keepsFiles"
+>;
 type Explanation =
   & Pick<ChangeFailure, "validateOutput" | "serviceLog" | "errorLine">
   & Partial<Pick<ServiceLog, "exit">>;
@@ -321,7 +324,16 @@ export class ChangeSteps {
     const name = step.words ? `the step "${step.words}" of ${unit}` : `the update of ${unit}`;
     const line = task.revealed.output(describeCall(step));
     const call = { shell: programShell(step) };
-    await this.#runAudited(task, { call, name, line, source: unit, statesReason: true });
+    // A one-shot service may write an env file.
+    const keepsFiles = !step.runsOneShots;
+    await this.#runAudited(task, {
+      call,
+      name,
+      line,
+      source: unit,
+      statesReason: true,
+      keepsFiles,
+    });
     if (step.done) this.#done.push(step.done);
   }
 

@@ -29,6 +29,7 @@ export interface UnitsOptions {
   readonly host: Host;
   readonly timers: Timers;
   readonly memories?: CheckMemories;
+  readonly docker?: ProbeContext["docker"];
 }
 
 /** The units of one host. Its methods reject with `HostError`. */
@@ -36,9 +37,11 @@ export class Units {
   readonly #host: Host;
   readonly #timers: Timers;
   readonly #memories: CheckMemories | undefined;
+  readonly #docker: ProbeContext["docker"];
   readonly projects: Projects = new Projects((question) => this.askDocker(question));
 
-  constructor({ host, timers, memories }: UnitsOptions) {
+  constructor({ host, timers, memories, docker }: UnitsOptions) {
+    this.#docker = docker;
     this.#memories = memories;
     this.#host = host;
     this.#timers = timers;
@@ -50,7 +53,7 @@ export class Units {
     { name }: { readonly name: string } = { name: "systemd" },
   ): Promise<T> {
     const ended = new AbortController();
-    const answer = question({ host: this.#host, signal: ended.signal });
+    const answer = question({ host: this.#host, signal: ended.signal, docker: this.#docker });
     if (await within(answer, CHECK_TIMEOUT_MS, this.#timers)) return await answer;
     const error = new HostError(`${name} did not answer within ${CHECK_TIMEOUT_MS / 1_000} s`);
     ended.abort(error);

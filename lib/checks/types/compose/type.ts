@@ -159,6 +159,7 @@ async function readStarted(
   const untilMs = clock.nowMs() + (context.timeoutMs ?? CHECK_TIMEOUT_MS) / 2;
   let isRepaired = context.followsAction && spec.mayRun;
   for (;;) {
+    context.docker?.beginCheck();
     const project = await readProject(spec, context);
     if (project.config === undefined) return project;
     const containers = project.services.flatMap((service) => service.containers);
