@@ -70,7 +70,9 @@ Deno.test(`a team changes its keys, and nothing stops${missing ? ` (needs ${miss
       await eventually(() => host.sh("test -e /srv/ran"), WAIT);
     }
     await eventually(async () => {
-      assertEquals(JSON.parse(await must("/", "gcheck status -o json")).notices, undefined);
+      const { notices = [] } = JSON.parse(await must("/", "gcheck status -o json"));
+      // Only one member has the receiver.
+      assertEquals(notices.filter(({ type }) => type !== "few_senders"), []);
     }, WAIT);
   };
 
