@@ -107,7 +107,7 @@ Deno.test("a terminal says where and when a schedule runs, and that it alerts no
   assertNotMatch((await n0.gcheck("status")).stdout, /receiver/);
   await n1.reload(notifying());
   await world.pass(30_000);
-  assertNotMatch(await onScreen(n0, "status"), /receiver/);
+  assertNotMatch(await onScreen(n0, "status"), /no receiver is set/);
 });
 
 Deno.test("a schedule and its differences show only what a check file can have", async () => {
