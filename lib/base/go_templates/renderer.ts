@@ -5,7 +5,7 @@
 import { quote } from "../quote.ts";
 import type { SourceText } from "../data_formats/source.ts";
 import { CheckFileError, GossipcheckError } from "../errors.ts";
-import { TEMPLATE_MAX_STEPS, TEMPLATE_MAX_WORK, TEMPLATE_OUTPUT_MAX_LENGTH } from "../limits.ts";
+import { TEMPLATE_MAX_STEPS, TEMPLATE_OUTPUT_MAX_LENGTH } from "../limits.ts";
 import type { OutputPart } from "./output.ts";
 import type {
   ControlNode,
@@ -26,6 +26,7 @@ import {
   UnknownValue,
   type Value,
 } from "./values.ts";
+import { WorkMeter } from "./work_meter.ts";
 
 /** A variable, with the one that was declared before it. */
 interface Variable {
@@ -39,11 +40,6 @@ const MISSING: Readonly<Record<string, (name: string) => string>> = {
   Vars: (name) => `there is no variable ${quote(name)}; give it with -var ${name}=… or -vars FILE`,
   Env: (name) => `the environment of gcheck has no variable ${quote(name)}`,
 };
-
-/** Functions whose cost does not depend on the size of their arguments. */
-const LOOKUPS = new Set(
-  ["index", "len", "first", "last", "get", "set", "unset", "hasKey", "dig", "default", "empty"],
-);
 
 /** The functions that a template can call. */
 export interface CalledFunctions {
@@ -66,8 +62,7 @@ export class Renderer {
   readonly #written: OutputPart[] = [];
   #length = 0;
   #steps = 0;
-  /** Bytes that functions have read or built. */
-  #work = 0;
+  readonly #work = new WorkMeter();
   #variables: Variable | undefined;
 
   /** `program` is the result of parsing `source`. */
@@ -275,11 +270,10 @@ export class Renderer {
     const values = name === "default" && this.#functions.isStrict && given.length === 2
       ? this.#argumentsOfDefault(given[0]!, given[1]!, dot)
       : given.map((each) => this.#evaluate(each, dot));
-    const result = this.#guard(at, () => this.#functions.call(name, values, at));
-    if (!LOOKUPS.has(name)) this.#work += Math.max(weightOf(result), ...values.map(weightOf));
-    if (this.#work <= TEMPLATE_MAX_WORK) return result;
-    const message = `the functions of the template handle over ${TEMPLATE_MAX_WORK} bytes in all`;
-    refuse(this.#source, { at, message });
+    return this.#guard(
+      at,
+      () => this.#work.count(name, values, this.#functions.call(name, values, at)),
+    );
   }
 
   /** Evaluates the two arguments of `default`. Either may be missing, but not both. */
@@ -307,10 +301,4 @@ export class Renderer {
       refuse(this.#source, { at, message: error.message, cause: error });
     }
   }
-}
-
-/** Estimates the size of a value in bytes, excluding nested values. */
-function weightOf(value: Value): number {
-  if (typeof value === "string") return value.length;
-  return isList(value) ? 16 * value.length : isMap(value) ? 64 * value.size : 0;
 }

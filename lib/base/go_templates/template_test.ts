@@ -119,13 +119,28 @@ const REFUSED: readonly (readonly [template: string, place: string, message: str
     `makes a string of at least 1200003 ${MAXIMUM}`,
   ],
   [
-    "{{$s := repeat 600000 `x`}}{{range 60}}{{$s = list $s $s}}{{end}}{{deepCopy $s}}",
-    "1:68",
+    "{{$s := repeat 600000 `x`}}{{range 3}}{{$s = list $s $s}}{{end}}{{deepCopy $s}}",
+    "1:67",
     `makes a string of at least 1200001 ${MAXIMUM}`,
   ],
   [
-    "{{$all := list}}{{range 999}}{{$all = append $all (repeat 999999 `x`)}}{{end}}",
-    "1:52",
+    "{{$s := 1}}{{range 40}}{{$s = list $s $s}}{{end}}",
+    "1:31",
+    "list makes a value of over 200000000 bytes, with each repeated item counted",
+  ],
+  [
+    "{{$s := 1}}{{range 40}}{{$s = dict 1 $s 2 $s}}{{end}}",
+    "1:31",
+    "dict makes a value of over 200000000 bytes, with each repeated item counted",
+  ],
+  [
+    "{{$s := 1}}{{range 12}}{{$s = list $s $s}}{{end}}{{range 9999}}{{$_ := deepCopy $s}}{{end}}",
+    "1:72",
+    "the functions of the template handle over 200000000 bytes in all",
+  ],
+  [
+    "{{$one := list}}{{range 999}}{{$one = append (list) (repeat 999999 `x`)}}{{end}}",
+    "1:54",
     "the functions of the template handle over 200000000 bytes in all",
   ],
   [
