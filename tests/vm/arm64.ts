@@ -56,7 +56,7 @@ export async function emulateArm64(
   const root = await cachedRoot("arm64", BUILD);
   const bundle = join(folder, "bundle");
   // The code caches are for this processor.
-  const copy = 'cp -r "$GOSSIPCHECK_BUNDLE" "$1"; rm "$1"/*.cache';
+  const copy = 'cp -r "$GOSSIPCHECK_BUNDLE" "$1"; rm -f "$1"/*.cache';
   await mustRun({ program: "sh", args: ["-ec", copy, "sh", bundle], directory: PROJECT });
   // The kernel must start QEMU, because the daemon runs its own program as a helper. QEMU's flag for the
   // libraries would also replace the root directory, from which the writer opens each path.

@@ -5,7 +5,17 @@
  */
 
 /** The commands that the small script has. */
-export const SMALL_CLIENT_COMMANDS: readonly string[] = ["run", "status", "version"];
+export const SMALL_CLIENT_COMMANDS: readonly string[] = [
+  "deployments",
+  "facts",
+  "history",
+  "keygen",
+  "list-members",
+  "results",
+  "run",
+  "status",
+  "version",
+];
 
 /**
  * The name of the script for a command line and the value of `GOSSIPCHECK_CLUSTER`. It is the whole client
