@@ -449,10 +449,13 @@ export class Inspector {
     const { steps, observers } = this.#deployment;
     // A job or a cron schedule has stages only with `-batch-size`.
     const all = catalog.all().filter((it) => runsAtOnce(it.definition) || this.isStaged(it));
+    const removed = new Set(steps.filter(({ to }) => to === undefined).map((it) => it.schedule));
+    const observed = new Set(
+      observers.filter(({ nodes }) => nodes.includes(members.self)).map((it) => it.schedule),
+    );
     return all.filter(({ name, control }) =>
-      schedules.findActive(name) && !control.paused &&
-      !steps.some(({ schedule, to }) => schedule === name && to === undefined) &&
-      (isChanged || observers.some((it) => it.schedule === name && it.nodes.includes(members.self)))
+      schedules.findActive(name) && !control.paused && !removed.has(name) &&
+      (isChanged || observed.has(name))
     );
   }
 

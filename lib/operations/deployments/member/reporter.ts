@@ -125,7 +125,11 @@ export class Reporter {
     const oldFailures = this.#inspector.baselines.listOldFailures();
     const breaking = oldFailures.filter((it) => this.#inspector.isBrokenBy(it));
     const round = this.#rounds.state;
-    const schedules = await Promise.all(names.map((name) => this.#readProgress(name)));
+    // Beside a new failure, the end of an old one may be luck.
+    const hasRegression = round.regressions.some(({ isNew }) => !isNew);
+    const schedules = await Promise.all(
+      names.map((name) => this.#readProgress(name, { hasRegression })),
+    );
     const { state, partialAbort } = store.get(this.#id) ?? {};
     return {
       isLive: store.isLive(this.#id),
@@ -261,7 +265,10 @@ export class Reporter {
   }
 
   /** The part of a report for one schedule. */
-  async #readProgress(name: string): Promise<ScheduleProgress> {
+  async #readProgress(
+    name: string,
+    { hasRegression }: { readonly hasRegression: boolean },
+  ): Promise<ScheduleProgress> {
     const { catalog, members, schedules } = this.#host;
     const schedule = schedules.findActive(name);
     const stage = schedule?.versions.stage;
@@ -273,8 +280,6 @@ export class Reporter {
     const changed = checks.filter((check) => repaired.has(check.name));
     const outcome = schedule ? this.#readOutcome(schedule).outcome : NOT_TARGETED;
     const isRestoring = rollback?.state === "pending" && outcome.phase !== "waiting";
-    // Beside a new failure, the end of an old one may be luck.
-    const hasRegression = this.#rounds.state.regressions.some(({ isNew }) => !isNew);
     const progress: ScheduleProgress = {
       schedule: name,
       entry: catalog.entry(name)?.hash,

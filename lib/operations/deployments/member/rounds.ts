@@ -36,8 +36,9 @@ export class InspectionRounds {
   get state(): Pick<DeploymentReport, "round" | "unfinished" | "regressions" | "warnings"> {
     const round = this.#query?.round;
     if (round === undefined || this.#preparing) return { regressions: [] };
-    const schedules = this.#schedules.map(({ name }) => name).filter((it) => !this.#found.has(it));
-    const found = this.#schedules.flatMap(({ name }) => this.#found.get(name) ?? []);
+    const names = this.#schedules.map(({ name }) => name);
+    const schedules = names.filter((name) => !this.#found.has(name));
+    const found = names.flatMap((name) => this.#found.get(name) ?? []);
     return {
       ...schedules.length === 0 ? { round } : { unfinished: { round, schedules } },
       regressions: found.flatMap(({ failures }) => failures),
@@ -72,7 +73,7 @@ export class InspectionRounds {
   }
 
   get #isBusy(): boolean {
-    return this.#schedules.some(({ name }) => this.#running.has(name));
+    return this.#running.size > 0 && this.#schedules.some(({ name }) => this.#running.has(name));
   }
 
   async #run(schedule: Schedule, query: ReportQuery): Promise<void> {
