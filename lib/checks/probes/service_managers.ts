@@ -109,7 +109,7 @@ const SHOWN = [
 
 /**
  * Prints `KEY=VALUE` lines about the service $1, whose unit is $2; with $3, also the exit code of
- * `systemctl is-enabled`. If $3 is `unread`, it leaves out the unit file. An init script gets 5 s, since
+ * `systemctl is-enabled`. If $3 is `unread`, it leaves out the unit file; if `unless-active`, only that of an active unit. An init script gets 5 s, since
  * other checks wait for it.
  */
 const SCRIPT = `
@@ -168,8 +168,16 @@ const SCRIPT = `
     read -r seconds _ </proc/uptime && echo "Uptime=$seconds"
     [ "$3" != unread ] || exit 0
     set -f
-    for line in $shown; do case $line in Id=*) unit=\${line#Id=} ;; esac; done
+    loaded='' active=''
+    for line in $shown; do
+      case $line in
+      Id=*) unit=\${line#Id=} ;;
+      LoadState=loaded) loaded=yes ;;
+      ActiveState=active) active=yes ;;
+      esac
+    done
     set +f
+    [ "$3,$loaded,$active" != unless-active,yes,yes ] || exit 0
     unit_file
   else
     export SYSTEMCTL_SKIP_SYSV=1
@@ -185,7 +193,7 @@ const SCRIPT = `
       script_status || echo 'ActiveState=systemd is not running'
   fi
   echo "UnitFileState=$state"
-  [ -z "$3" ] || { systemctl -q is-enabled -- "$2" 2>/dev/null; echo "IsEnabled=$?"; }
+  [ "$3" != systemctl ] || { systemctl -q is-enabled -- "$2" 2>/dev/null; echo "IsEnabled=$?"; }
   case $state in static | generated | indirect)
     for directory in $directories; do
       for target in ${BOOT_TARGETS}; do
@@ -235,12 +243,12 @@ export async function serviceManager(
 /**
  * The status of a service; `undefined` if there is none of this name. Rejects with `HostError`.
  *
- * @param enabledAs whether a unit of systemd is enabled if a boot starts it, or if systemctl says so. `unread` saves a call, and leaves that unknown.
+ * @param enabledAs whether a unit of systemd is enabled if a boot starts it, or if systemctl says so. `unread` saves a call, and leaves that unknown; `unless-active` does so for a unit that is loaded and active.
  */
 export async function serviceStatus(
   name: string,
   context: ProbeContext,
-  enabledAs: "boot" | "systemctl" | "unread" = "boot",
+  enabledAs: "boot" | "systemctl" | "unread" | "unless-active" = "boot",
 ): Promise<ServiceStatus | undefined> {
   const args = [name.replace(/\.service$/, ""), unitName(name)];
   if (enabledAs !== "boot") args.push(enabledAs);
@@ -271,7 +279,9 @@ export async function serviceStatus(
 
   const levels = values("Link").map((link) => RUNLEVEL.exec(link)?.slice(1).join(""));
   const isLinked = levels.some((level = "") => !SPECIAL_RUNLEVELS.includes(level));
-  const isUnknown = enabledAs === "unread" || unitFileState === "bad" ||
+  const isUnread = enabledAs === "unread" ||
+    (enabledAs === "unless-active" && unitFileState === undefined);
+  const isUnknown = isUnread || unitFileState === "bad" ||
     (unitFileState === "" && !hasNoFile(output.stderr));
   const [exitCode] = values("IsEnabled");
   const startsAtBoot = unitFileState === "enabled" || isLinked;
@@ -319,7 +329,7 @@ const ALIAS_SCRIPT = `
 export async function findService(
   name: string,
   context: ProbeContext,
-  enabledAs: "boot" | "systemctl" = "boot",
+  enabledAs: "boot" | "systemctl" | "unless-active" = "boot",
 ): Promise<ServiceStatus & { readonly unitId?: string } | undefined> {
   const status = await serviceStatus(name, context, enabledAs);
   if (status !== undefined || enabledAs === "systemctl") return status;

@@ -367,7 +367,8 @@ Deno.test("service: running unless only enabled is asked for", async () => {
     none: { code: 3, output: "" },
   };
   for (const [name, answer] of Object.entries(answers)) {
-    host.inspections.set(`${name} ${name}.service`, answer);
+    const args = `${name} ${name}.service`;
+    host.inspections.set(args, answer).set(`${args} unless-active`, answer);
   }
   await assertOutcomes("service", {
     host,

@@ -43,6 +43,9 @@ async function probe(fields, unit, { journal = [], later = unit, memory = undefi
   host.kernelTexts.set("/proc/sys/kernel/random/boot_id", "this-boot\n");
   host.inspections.set("a a.service", shown(unit)).set("a.service", shown(later))
     .set("a.timer a.timer", shown({ Id: "a.timer", Unit: "a.service" }));
+  for (const args of ["a a.service", "a.timer a.timer"]) {
+    host.inspections.set(`${args} unless-active`, host.inspections.get(args));
+  }
   const context = { host, memory, signal: new AbortController().signal };
   const outcome = await checkType("service").probe({ name: "a", ...fields }, context);
   return outcome.reason?.replace("service a: ", "") ?? outcome.status;

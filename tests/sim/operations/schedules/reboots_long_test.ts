@@ -175,7 +175,7 @@ Deno.test("a service is repaired only when its start is over", async () => {
   const [node] = world.daemons;
   const unit = (active, sub) =>
     node.machine.inspections.set(
-      "db db.service",
+      "db db.service unless-active",
       `LoadState=loaded\nActiveState=${active}\nSubState=${sub}\nUnitFileState=enabled\n`,
     );
   const file = { db: { type: "service", name: "db", action: "repair db", recheck: "100ms" } };
