@@ -138,7 +138,8 @@ export class Artifacts {
       if (known === undefined) return undefined;
       const obtain = (digest: string) => this.#obtain(known, digest, relays);
       const read = (digest: string, buffer: Uint8Array) => store.read(digest, buffer);
-      return (channel) => serveChunks(channel, { obtain, read }, timers);
+      const size = (digest: string) => store.size(digest);
+      return (channel) => serveChunks(channel, { obtain, size, read }, timers);
     });
     calls.serve(HOLDS_CHUNK, async ({ list, chunk }) => {
       const known = this.#known.get(list);
@@ -299,9 +300,9 @@ export class Artifacts {
       list,
       closing: this.#closing.signal,
       sources: () => listSources(self, this.#describeSpread(known)),
-      store: (digest, chunk) => {
+      store: (chunks) => {
         known.usedMs = clock.nowMs();
-        return this.store.put(digest, chunk);
+        return this.store.putAll(chunks);
       },
     });
     const known: KnownArtifact = {

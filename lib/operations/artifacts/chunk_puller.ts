@@ -4,6 +4,7 @@
  *
  * It uses one stream at a time. The window of outstanding requests is the number of chunks that arrive in
  * half a second. On a slow link, other messages between the nodes are therefore not queued behind much data.
+ * The small chunks that arrive between two bursts of requests are stored together, as one _run_.
  * @module
  */
 import { HostError, StreamError } from "../../base/errors.ts";
@@ -19,6 +20,10 @@ const ASKED_MIN = 2;
 const WINDOW_MS = 500;
 /** More chunks are requested when the outstanding requests have fallen to this share of the window. */
 const REFILL_SHARE = 0.75;
+/** A chunk of this size ends a run, and so is stored without a copy. */
+const SMALL_CHUNK_BYTES = 64 * 1024;
+/** So does a chunk that took this long: the next one will be late too, and other members may wait for this one. */
+const SLOW_CHUNK_MS = 5;
 /** An idle stream stays open for this time. */
 const LINGER_MS = 2_000;
 /** The rate of a source is measured over this time. */
@@ -52,8 +57,8 @@ export interface ChunkPullerOptions {
   readonly others: () => readonly string[];
   /** False after a start, while `others` may lack members that are up. */
   readonly knowsMembers: () => boolean;
-  /** Stores a verified chunk. Rejects with `HostError`. */
-  readonly store: (digest: string, chunk: Uint8Array) => Promise<void>;
+  /** Stores verified chunks, by their digests. Rejects with `HostError`. */
+  readonly store: (chunks: ReadonlyMap<string, Uint8Array>) => Promise<void>;
   readonly closing: AbortSignal;
 }
 
@@ -71,6 +76,8 @@ export class ChunkPuller {
   readonly #wanted = new Map<string, WantedChunk>();
   /** The members that a search has found. */
   readonly #found = new Set<string>();
+  /** The wanted chunks of the present run, which are verified but not yet stored. */
+  #arrived = new Map<string, Uint8Array>();
   #choice = new SourceChoice();
   #isRunning = false;
   #progressMs = 0;
@@ -102,6 +109,7 @@ export class ChunkPuller {
       } catch (error) {
         for (const { reject } of this.#wanted.values()) reject(error);
         this.#wanted.clear();
+        this.#arrived.clear();
       }
     }
     this.#isRunning = false;
@@ -158,12 +166,13 @@ export class ChunkPuller {
     const hasWorked = channel && await this.#exchange(channel, source, next).catch((error) => {
       if (!(error instanceof StreamError)) throw error;
     });
+    await this.#storeArrived();
     if (!hasWorked) this.#choice.failed(source.name, clock.nowMs());
   }
 
   /** Resolves with false if the source has failed. */
   async #exchange(channel: BulkChannel, source: ChunkSource, next?: ChunkSource): Promise<boolean> {
-    const { clock, timers, store } = this.#options;
+    const { clock, timers } = this.#options;
     const asked = new Set<string>();
     /** The arrival times of the chunks of the last `WINDOW_MS`. */
     const arrivals: number[] = [];
@@ -174,6 +183,7 @@ export class ChunkPuller {
       const window = Math.min(ASKED_MAX, ASKED_MIN + arrivals.length);
       // Send requests in bursts, since each write wakes the source.
       if (asked.size <= REFILL_SHARE * window) {
+        await this.#storeArrived();
         await this.#askUpTo(window, { channel, source, asked });
       }
       const [digest] = asked;
@@ -194,10 +204,12 @@ export class ChunkPuller {
       }
       const { kind, data } = await channel.receive();
       const wanted = this.#wanted.get(digest)!;
+      if (kind !== CHUNK_FRAME.chunk) await this.#storeArrived();
       if (kind === CHUNK_FRAME.chunk && digestOfChunk(data) === digest) {
-        await store(digest, data);
-        this.#wanted.delete(digest);
-        wanted.resolve();
+        const endsRun = data.length >= SMALL_CHUNK_BYTES ||
+          clock.nowMs() - chunkMs >= SLOW_CHUNK_MS;
+        this.#arrived.set(digest, endsRun ? data : new Uint8Array(data));
+        if (endsRun) await this.#storeArrived();
         chunkMs = clock.nowMs();
         this.#progressMs = chunkMs;
         arrivals.push(chunkMs);
@@ -211,6 +223,18 @@ export class ChunkPuller {
       if (tookMs < REVIEW_MS) continue;
       if (await this.#shouldLeave(source, next, period.chunks / tookMs)) return true;
       period = { sinceMs: clock.nowMs(), chunks: 0 };
+    }
+  }
+
+  /** Ends the present run. */
+  async #storeArrived(): Promise<void> {
+    const run = this.#arrived;
+    if (run.size === 0) return;
+    this.#arrived = new Map();
+    await this.#options.store(run);
+    for (const digest of run.keys()) {
+      this.#wanted.get(digest)!.resolve();
+      this.#wanted.delete(digest);
     }
   }
 

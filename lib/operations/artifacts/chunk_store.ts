@@ -66,6 +66,11 @@ export class ChunkStore {
     return this.#held.has(digest);
   }
 
+  /** The size of a chunk's file; 0 if there is none. */
+  size(digest: string): number {
+    return this.#held.get(digest)?.size ?? 0;
+  }
+
   /**
    * Whether a chunk is stored and intact. It is read again unless it was verified recently. A damaged chunk
    * is dropped.
@@ -112,6 +117,15 @@ export class ChunkStore {
       this.#held.set(digest, { size: chunk.length, verifiedMs: clock.nowMs() });
       this.#bytes += chunk.length;
     });
+  }
+
+  /** Stores verified chunks at once, by their digests. */
+  async putAll(chunks: ReadonlyMap<string, Uint8Array>): Promise<void> {
+    const lacking = [...chunks].filter(([digest]) => !this.has(digest));
+    if (lacking.length > 1) {
+      await this.makeRoom(lacking.reduce((sum, [, it]) => sum + it.length, 0));
+    }
+    await Promise.all(lacking.map(([digest, chunk]) => this.put(digest, chunk)));
   }
 
   /** Removes a chunk. Never rejects. */

@@ -24,6 +24,18 @@ Deno.test("all members take little longer than one, and the origin sends one cop
   assertEquals(world.members[0].sentChunks, CHUNKS);
 });
 
+Deno.test("on fast links, chunks travel in runs, also past one that a relay has lost", async () => {
+  const world = new SpreadWorld(4);
+  for (const member of world.members) member.bytesPerMs = Infinity;
+  const published = await world.publish(CHUNKS);
+  await world.pull(published, [world.members[1]]);
+  world.members[1].files.chunks.delete(published.digests[CHUNKS / 2]);
+  assertWithin(await world.pull(published, world.members.slice(2)), ONE_COPY_S);
+  for (const { files } of world.members.slice(2)) {
+    assertEquals(published.digests.filter((digest) => !files.chunks.has(digest)), []);
+  }
+});
+
 Deno.test("members go round a relay that dies, loses chunks, lies, is full or is slow", async () => {
   const faults = {
     dies: (relay) => {
