@@ -30,3 +30,15 @@ export function splitTicks(stat: string): string[] {
 export function sumCpuMs(ticks: readonly string[]): number {
   return TICK_MS * ticks.reduce((sum, each) => sum + Number(each), 0);
 }
+
+/** The mean CPU time of each job, which take turns. A median would be as coarse as the kernel's count of CPU time. */
+export async function measureInTurn(
+  jobs: readonly (() => Promise<number>)[],
+  rounds: number,
+): Promise<number[]> {
+  const means = jobs.map(() => 0);
+  for (let round = 0; round < rounds; round++) {
+    for (const [index, job] of jobs.entries()) means[index]! += await job() / rounds;
+  }
+  return means;
+}

@@ -10,7 +10,7 @@ import { buildGoss, missingForGo } from "../support/go_tools.ts";
 import { type CommandLine, mustRun } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
-import { readChildrenCpuMs, readCpuMs } from "./cpu_time.ts";
+import { measureInTurn, readChildrenCpuMs, readCpuMs } from "./cpu_time.ts";
 import type { Figure, Section } from "./figure.ts";
 import { mixedGossFile } from "./mixed_goss_file.ts";
 import { missingExecutables, ofRelease } from "./release.ts";
@@ -30,7 +30,7 @@ export function once(release: string | undefined, rounds: number): Section {
     measure: (tell) =>
       inTemporaryFolder(async (folder) => {
         const compare = async (what: string, jobs: readonly Job[], count = rounds) =>
-          makeFigures(what, await measureMeans(jobs, count)).forEach(tell);
+          makeFigures(what, await measureInTurn(jobs, count)).forEach(tell);
         const goss = await buildGoss();
         const wrap = ofRelease(release!);
         const locally = ({ checkFile, gossFile }: Workload) => {
@@ -131,15 +131,6 @@ async function measure(readMs: () => number, work: () => Promise<unknown>): Prom
   const beforeMs = readMs();
   await work();
   return readMs() - beforeMs;
-}
-
-/** The mean of each job. A median would be as coarse as the kernel's count of CPU time. */
-async function measureMeans(jobs: readonly Job[], rounds: number): Promise<number[]> {
-  const means = jobs.map(() => 0);
-  for (let round = 0; round < rounds; round++) {
-    for (const [index, job] of jobs.entries()) means[index]! += await job() / rounds;
-  }
-  return means;
 }
 
 function makeFigures(what: string, [ours, ...others]: readonly number[]): Figure[] {

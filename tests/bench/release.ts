@@ -4,9 +4,11 @@
  * @module
  */
 import { basename, join } from "@std/path";
+import { formatKeyringFile } from "../../lib/gossip/wire/keyring.ts";
 import { startCluster, type TestCluster } from "../support/cluster.ts";
 import type { CommandLine } from "../support/process.ts";
 import { pause } from "../support/faults/soak_batches.ts";
+import { randomBytes } from "../support/trees.ts";
 import { type BurstCluster, REST_MS, ROUNDS, runRound, SETTLE_MS } from "./bursts.ts";
 import { type Figure, median, type Section } from "./figure.ts";
 import { meanProcessorMs, memoryMb } from "./programs.ts";
@@ -88,7 +90,11 @@ async function compare(
   { size, group }: BurstCluster,
   tell: (figure: Figure) => void,
 ): Promise<void> {
-  const options = { size, flags: [`-gossip-group=${group}`] };
+  await using stack = new AsyncDisposableStack();
+  const key = Deno.makeTempFileSync();
+  stack.defer(() => Deno.remove(key));
+  Deno.writeTextFileSync(key, formatKeyringFile([randomBytes(32)]));
+  const options = { size, flags: [`-gossip-group=${group}`, `-keyring-file=${key}`] };
   await using released = await startCluster({ ...options, wrap: () => ofRelease(release) });
   await using current = await startCluster(options);
   await pause(SETTLE_MS);
@@ -103,7 +109,7 @@ async function compare(
   }
   const figure = (what: string, unit: Figure["unit"], valueOf: (side: Side) => number) =>
     tell({
-      what: `${what}, ${size} nodes, group ${group}`,
+      what: `${what}, ${size} nodes with a key, group ${group}`,
       value: valueOf(ours),
       unit,
       floor: { what: "the release", value: valueOf(theirs) },

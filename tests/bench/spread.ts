@@ -128,7 +128,13 @@ async function startCopies(
     assertEquals(describeTree(last), describeTree(cluster.path(name)));
     return cost;
   };
-  const lines = { release: "scp -q $SSH release", site: 'rsync -a -e "ssh $SSH" site/' };
+  // A member flushes its copy to disk, so `rsync` does too: once for its file system, which is the fastest way.
+  const flushing =
+    `--rsync-path='flushed() { rsync "$@" && sync -f ${cluster.directory}; }; flushed'`;
+  const lines = {
+    release: "scp -q $SSH release",
+    site: `rsync -a -e "ssh $SSH" ${flushing} site/`,
+  };
   return {
     path: (name: string) => cluster.path(name),
     compare: async (name: keyof typeof lines) => ({
