@@ -21,7 +21,7 @@ jobs:
           cache: false
       - name: Compare the tag with the version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version deno.json)"
-      # The newest Deno that accepts our code cache. Without the cache, the client starts in twice the time.
+      # The newest Deno that accepts our code cache. Without the cache, the client takes 1.7 to 2.3 times the CPU time (deno task bench start).
       - run: npx -y deno@2.9.9 task release "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v7
         with:
