@@ -214,8 +214,11 @@ send_secrets() {
   [ -n "$name" ] || return 0
   # This succeeds if the member lacks nothing, or the cluster needs no signature.
   if as_root "gcheck secret send -nodes $name" </dev/null >/dev/null 2>&1; then return; fi
-  # The gcheck of this machine has the signing key. The cluster is that of MEMBER, whichever it uses by default.
-  if command -v gcheck >/dev/null && gcheck secret send -server "ssh://$member" -nodes "$name" </dev/null; then
+  # The cluster of "gcheck connect" has the signing key. It may be another cluster, so MEMBER is the server.
+  saved=${XDG_CONFIG_HOME:-${HOME:-}/.config}/gossipcheck/default-cluster
+  cluster=${GOSSIPCHECK_CLUSTER:-$(cat "$saved" 2>/dev/null || :)}
+  if [ -n "$cluster" ] && command -v gcheck >/dev/null &&
+    gcheck secret send -cluster "$cluster" -server "ssh://$member" -nodes "$name" </dev/null; then
     return
   fi
   echo "As the last step, give $name its secrets and receivers with: gcheck secret send -nodes $name"
