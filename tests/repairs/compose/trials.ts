@@ -24,7 +24,7 @@ export const MAIN_TRIALS: Record<string, (project: TestProject) => Promise<void>
     assertMatch((await project.release(shop("shop:1"))).file, /^repaired/);
     const db = await project.starts("db");
     const plan = await project.release(shop("shop:3"), { flags: "-dry-run" });
-    assertMatch(plan.all, /run migrate, replace web \(warning: a rollback runs the old one-shot/);
+    assertMatch(plan.all, /run migrate, replace web \(a rollback runs the old one-shot/);
     assertEquals(await project.countMigrations(), 1);
 
     const bad = await project.release(shop("shop:3"));

@@ -12,7 +12,7 @@ import { findStartFirstObstacle, wantsStartFirst } from "./start_first.ts";
 /** A tag without a digit, such as `latest` or `stable`, is meant to move. */
 const MOVING_TAG = /:[^\d/:$]+$/;
 
-/** Such as ` (a rollback cannot restore the data of db)`; empty if there is no such risk. */
+/** Such as ` (warning: a rollback cannot restore the data of db)`; empty if there is nothing to say. */
 export function describeRisks(
   config: ProjectConfig,
   containers: readonly ComposeContainer[],
@@ -37,9 +37,6 @@ export function describeRisks(
   const unknownKey = findUnknownKey(config);
   const risks = [
     ...lost.length > 0 ? [`a rollback cannot restore ${lost.join(", or ")}`] : [],
-    ...oneShots.length > 0
-      ? [`a rollback runs the old one-shot services again, such as ${oneShots[0]}`]
-      : [],
     ...Object.entries(config.services).filter(([, service]) => wantsStartFirst(service))
       .flatMap(([name, { volumes = [], networks = {}, healthcheck }]) => [
         ...unknownKey
@@ -61,7 +58,13 @@ export function describeRisks(
           : [],
       ]),
   ];
-  return risks.length === 0 ? "" : ` (warning: ${risks.join("; ")})`;
+  // Each release with a migration has this remark. As a warning, it would teach users to skip the others.
+  const remarks = [
+    ...oneShots.slice(0, 1)
+      .map((name) => `a rollback runs the old one-shot services again, such as ${name}`),
+    ...risks.length > 0 ? [`warning: ${risks.join("; ")}`] : [],
+  ];
+  return remarks.length === 0 ? "" : ` (${remarks.join("; ")})`;
 }
 
 /** Why a plan refuses the `start-first` of a service; `undefined` if it refuses none. */

@@ -55,7 +55,8 @@ async function judge(project: TestProject, { before, after }, seen): Promise<voi
   const old = await listContainers(project);
   const release = (flags) => project.release(after, { fields: { profiles: "*" }, flags });
   const plan = (await release("-dry-run")).all;
-  seen.plan = /update compose [^:]*(.*?)(?: \(warning|"[,}])/.exec(plan)?.[1] ?? plan;
+  seen.plan = /update compose [^:]*(.*?)(?: \((?:warning|a rollback)|"[,}])/.exec(plan)?.[1] ??
+    plan;
   const result = await release("");
   const [deployed, runs] = [await listContainers(project), await countRuns(project)];
   const stopped = old.filter(({ start, isRunning }) =>
