@@ -26,7 +26,13 @@ const [compose, databases, team, upgrading] = ["compose", "databases", "team", "
 const [_BUILD, _KEY, INIT, _JOIN, _JOIN_DB, CONNECT] =
   readme("Quick start: three members").commands;
 /** The rest of this section monitors the load and the clock of the machine that runs the test. */
-const RECEIVER = readme("An alert").commands.slice(0, 3);
+const [SET_RECEIVER] = readme("An alert").commands;
+/** 0.14.0 has receivers only in the configuration of each member. */
+const LOCAL_RECEIVER = [
+  "gcheck copy -mode 600 alerts.yaml /etc/gossipcheck/config.d/",
+  "gcheck run systemctl reload gossipcheck",
+  "gcheck notify test",
+];
 const FIRST_RELEASE = readme("A release, and a bad one");
 const CI_JOB = team("Give CI a key").commands.at(-1);
 const LAST = RELEASES.at(-1).version;
@@ -101,7 +107,8 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
         systemctl stop docker.socket docker.service`);
       await company.typeAll([INIT], (line) => `${lastRelease}/${line}`);
       await company.typeAll([CONNECT]);
-      await typeSection({ ...readme("An alert"), commands: RECEIVER });
+      await company.write(readme("An alert"));
+      for (const line of LOCAL_RECEIVER) await company.type(line);
       await typeSection({
         ...FIRST_RELEASE,
         commands: FIRST_RELEASE.commands.slice(0, -1).map(onOneServer),
@@ -129,6 +136,14 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       await company.typeAll(upgrading("Over SSH").commands.slice(1));
       assertNotMatch(await eventually(versions, RUNS), new RegExp(` ${LAST} `));
       return {};
+    },
+
+    async "the receiver moves into the cluster"() {
+      await company.typeAll([SET_RECEIVER]);
+      await company.type(
+        "gcheck run 'rm /etc/gossipcheck/config.d/alerts.yaml && systemctl reload gossipcheck'",
+      );
+      return { messages: [TEST] };
     },
 
     async "a key for CI, and its first release"() {
@@ -264,8 +279,12 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       await company.addServer("db-1");
       const { commands, files, schedules } = databases("Move a database to its own server");
       await company.write({ files: files.slice(0, 1), schedules });
-      await company.typeAll([...commands.slice(0, -3), ...RECEIVER, commands.at(-3)]);
-      return { messages: [/^\[REPAIR\] rclone\/.* on db-1, ops-1/, TEST, DEPLOYED] };
+      await company.typeAll(commands.slice(0, -2));
+      // Only the secret that `install-ssh.sh` has sent allows this repair.
+      const repairs = ["db-1", "ops-1"].map((it) =>
+        new RegExp(`^\\[REPAIR\\] rclone/.* on ${it}:`)
+      );
+      return { messages: [...repairs, DEPLOYED] };
     },
 
     async "the database moves"() {
@@ -292,7 +311,8 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       assert(code !== 0 && /web-1/.test(stdout), stdout);
       await company.addServer("web-2");
       await company.pointSitesTo("web-2");
-      await company.typeAll([...databases("Replace a dead server").commands, ...RECEIVER]);
+      await company.typeAll(databases("Replace a dead server").commands);
+      await company.type("gcheck notify test");
       return {
         mayLose: ["shop", "blog"],
         messages: [/^\[CRITICAL\].*web-1/, /^\[ENDED\].*web-1/, TEST],

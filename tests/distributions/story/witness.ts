@@ -24,6 +24,13 @@ export interface StepOutcome {
 /** The new server reports each repair by which it sets itself up, also after its sites answer. */
 const SET_UP = /^\[REPAIR\] .* ran its repair on web-2: repaired/;
 
+/** Repairs on several members share a notice only if they happen at about the same time. */
+function splitByMember(headline: string): string[] {
+  const [, before, members, after] = /^(\[REPAIR\] .*? ran its repair on )([^:]+)(:.*)/
+    .exec(headline) ?? [];
+  return members?.split(", ").map((name) => before + name + after) ?? [headline];
+}
+
 const hostOf = (site: string) => `${site}.example.internal`;
 
 /** Sends each site a GET and a POST a second, and judges the steps. */
@@ -69,6 +76,7 @@ export class StoryWitness {
   async listMessages(): Promise<string[]> {
     const bodies = (await this.#company.host("ops-1").sh("cat /received")).split("\n");
     return bodies.filter(Boolean).flatMap((it) => JSON.parse(it).text.match(/^\[.*/gm))
+      .flatMap(splitByMember)
       .filter((line) => !SET_UP.test(line))
       .slice(this.#messageCount);
   }
