@@ -19,10 +19,15 @@ import { RUNS } from "./story/witness.ts";
 
 const guide = readSections("docs/guide/compose.md", withTestHosts);
 const [SHOP, BLOG] = ["shop", "blog"].map((name) => `${name}.example.internal`);
-/** Twenty requests a second. Caddy does not repeat a POST that it has sent. */
+/** Twenty requests a second. Caddy does not repeat a POST that it has sent. Some are under way at each reload. */
 const LOAD = Array.from(
   { length: 20 },
-  (_, at) => ({ host: SHOP, method: at % 2 ? "GET" : "POST", query: at % 9 ? "quick" : "slow" }),
+  (_, at) => ({
+    host: SHOP,
+    method: at % 2 ? "GET" : "POST",
+    query: at % 9 ? "quick" : "slow",
+    pauseMs: 150,
+  }),
 );
 const MARIADB = `services:
   mysql:

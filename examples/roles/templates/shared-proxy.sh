@@ -14,6 +14,28 @@ quietly() {
   return 1
 }
 
+# hold -I|-D: adds or deletes a rule that drops new connections to the proxy. It expires by itself.
+hold() {
+  for program in iptables ip6tables; do
+    nsenter --net="$namespace" "$program" -w 1 "$1" INPUT ! -i lo -p tcp --syn \
+      -m time --datestop "$expiry" -j DROP 2>/dev/null || true
+  done
+}
+
+# At a reload, Caddy closes each HTTP/1.1 connection whose first request has not arrived yet. So new
+# connections wait meanwhile: TCP repeats them after a second.
+reload() {
+  # Without the lock, an earlier reload could finish after a later one.
+  exec 9</srv/proxy
+  flock 9
+  namespace=$(docker inspect --format '{{.NetworkSettings.SandboxKey}}' shared-proxy)
+  expiry=$(date -u -d '5 seconds' +%FT%T)
+  trap 'hold -D' EXIT
+  hold -I
+  sleep 0.5
+  quietly docker exec shared-proxy caddy reload --config /etc/caddy/Caddyfile
+}
+
 # shellcheck disable=SC2016 # the container's shell expands these variables
 VALIDATE='copy=$(mktemp -d); trap "rm -r $copy" EXIT; cp -r /etc/caddy/. "$copy"; cd "$copy"
 cat >"$0"; caddy validate --config Caddyfile'
@@ -27,10 +49,7 @@ case ${1:-}:$state:${2:-} in
     cd /srv/proxy
     quietly docker compose run --rm --no-TTY --entrypoint sh shared-proxy -ec "$VALIDATE" "$2"
     ;;
-  # Without the lock, an earlier reload could finish after a later one.
-  reload:running:)
-    quietly flock /srv/proxy docker exec shared-proxy caddy reload --config /etc/caddy/Caddyfile
-    ;;
+  reload:running:) reload ;;
   reload:*:) ;;
   *) echo 'usage: shared-proxy validate PATH <FILE | shared-proxy reload' >&2 && exit 2 ;;
 esac

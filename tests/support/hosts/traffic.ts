@@ -14,9 +14,11 @@ context = ssl.create_default_context(cafile="/etc/ssl/certs/ca-certificates.crt"
 # The CA of the tests has no key usage.
 context.verify_flags &= ~ssl.VERIFY_X509_STRICT
 log = os.open("/traffic/log", os.O_WRONLY | os.O_APPEND)
-def ask(id, host, method, query):
+def ask(id, host, method, query, pause_ms):
     try:
         connection = http.client.HTTPSConnection(host, context=context, timeout=30)
+        connection.connect()
+        time.sleep(pause_ms / 1000)
         connection.request(method, "/cgi-bin/index.cgi?%s" % (query or id))
         answer = connection.getresponse()
         status, body = answer.status, answer.read().decode().strip()
@@ -29,7 +31,7 @@ while True:
     for request in plan:
         id = next(ids)
         os.write(log, b"%d\\n" % id)
-        threading.Thread(target=ask, args=[id, request["host"], request["method"], request.get("query")]).start()
+        threading.Thread(target=ask, args=[id, request["host"], request["method"], request.get("query"), request.get("pauseMs", 0)]).start()
         time.sleep(1 / len(plan))
     if not plan: time.sleep(0.2)
 `;
@@ -39,6 +41,8 @@ export interface PlannedRequest {
   readonly host: string;
   readonly method: "GET" | "POST";
   readonly query?: string;
+  /** The time between the connection and the request, as for a distant client. */
+  readonly pauseMs?: number;
 }
 
 /** How a request has ended. The status is 0 without an answer. */
