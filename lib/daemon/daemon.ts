@@ -206,6 +206,7 @@ export class Daemon {
       catalog: stores.catalog,
       schedules,
       values: running.values,
+      listCrashes: () => fleet.listCrashes(),
     });
 
     // Ends each `gcheck ack` when its problems are over.

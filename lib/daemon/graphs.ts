@@ -9,6 +9,7 @@ import { describeValue, findThresholds } from "../checks/thresholds.ts";
 import { fillPlainFields, type NodeValues } from "../checks/variables/node.ts";
 import { type Check, type CheckResult, listReferencedNames } from "../model/check.ts";
 import { hashChecks } from "../model/encoded_checks.ts";
+import type { CrashNote } from "../model/views/crash.ts";
 import { matchesTarget } from "../model/target.ts";
 import { serveValues, type ValueMeaning } from "../monitoring/collectors/graphs/calls.ts";
 import {
@@ -29,6 +30,7 @@ export interface GraphSources {
   readonly catalog: Catalog;
   readonly schedules: Schedules;
   readonly values: () => NodeValues;
+  readonly listCrashes: () => readonly CrashNote[];
 }
 
 /** The graphs of a running daemon. */
@@ -56,6 +58,12 @@ export function startGraphs(core: Core, sources: GraphSources): DaemonGraphs {
       catalog.all().flatMap(({ name: schedule }) =>
         listOwn(schedule).filter(isGraphed).map(({ name: check }) => ({ schedule, check }))
       ),
+    listCrashes() {
+      const findAge = (timeMs: number) => Math.max(0, Math.floor(clock.wallMs() - timeMs));
+      return sources.listCrashes().map(({ schedule, check, count, atMs, lastAtMs }) => (
+        { schedule, check, count, fromAgeMs: findAge(atMs), toAgeMs: findAge(lastAtMs) }
+      ));
+    },
     findMeanings({ schedule, check: name }) {
       const check = listOwn(schedule).find((each) => each.name === name);
       if (check === undefined || !isGraphed(check)) return undefined;

@@ -4,6 +4,7 @@
  */
 import { formatPeer } from "../base/peers.ts";
 import { fillChecks, fillPlainFields } from "../checks/variables/node.ts";
+import { CrashRecorder } from "../operations/crashes/recorder.ts";
 import { Deployments } from "../operations/deployments/deployments.ts";
 import type { Check } from "../model/check.ts";
 import { listUnacceptedParts } from "../model/views/fleet/accepted.ts";
@@ -141,5 +142,19 @@ export function startWatching(
   store.onChange(({ state }) => {
     if (state === "aborted") events.publish({ type: "rollback_changed" });
   });
+  const crashes = new CrashRecorder({
+    ...common,
+    records: common.records("run.workloads"),
+    bootId: runtime.machine?.bootId,
+    services: runner.services,
+    schedules,
+    watched: deployments.watched,
+    listSchedules: () => catalog.all().map(({ name }) => name),
+    fill,
+    listCrashes: () => fleet.listCrashes(),
+    record: (crash) => fleet.recordCrash(crash),
+  });
+  schedules.attachCrashes(crashes);
+  events.on("schedules_changed", () => crashes.schedulesChanged());
   return { schedules, fleet, deployments };
 }

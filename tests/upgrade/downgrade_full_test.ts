@@ -17,6 +17,7 @@ import { WireError } from "../../lib/base/errors.ts";
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
   "fleet.test_writes": "no version reads it",
+  "run.workloads": "it only serves to find crashes, which the last release does not record",
 };
 
 /** The kinds that the story does not store, and why the last release cannot misread them. */
@@ -39,6 +40,7 @@ const UNSAMPLED = {
   "schedules.upgrade_holds": "this version only appends a field",
   "schedules.cron": "its form is that of the last release",
   "queued_runs": "it is a set of ids without values",
+  "fleet.crash_events": "the last release does not open it",
   "aside/": "it lists the ids of clusters, whose state consists of the other kinds",
 };
 

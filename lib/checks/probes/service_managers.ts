@@ -8,7 +8,7 @@ import { quote } from "../../base/quote.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { type Kind, NAME } from "../fields/kinds.ts";
 import { nonBlankLines, programError, runScript } from "./programs.ts";
-import { HISTORY_PROPERTIES, type UnitProperties } from "./unit_history.ts";
+import { HISTORY_PROPERTIES, parseUnitProperties, type UnitProperties } from "./unit_history.ts";
 
 /** Unit names of systemd, with its escapes; those of init scripts are among them. */
 const NAME_PATTERN = "^[A-Za-z0-9_][A-Za-z0-9_.:@\\\\-]*$";
@@ -42,6 +42,8 @@ export interface ServiceStatus {
     readonly state: string;
     readonly isPausing: boolean;
   };
+  /** Present if the unit only groups others: the lasting services that it starts, and that are `PartOf=` it. */
+  readonly parts?: readonly UnitProperties[];
   /** Set for an active timer that is meant to repeat, but has no next time. */
   readonly isElapsed?: boolean;
   /** Present if a running systemd has answered. */
@@ -290,7 +292,8 @@ export async function serviceStatus(
   const unit = values("Id").length > 0
     ? Object.fromEntries([...SHOWN, "Uptime"].map((key) => [key, values(key)[0]]))
     : undefined;
-  const downInstance = unit && await findDownInstance(unit, context);
+  const parts = unit ? await readParts(unit, context) : [];
+  const downInstance = unit && findDownInstance(unit, parts);
   const isElapsed = unit?.SubState === "elapsed" &&
     values("TimersMonotonic").some((timer) => timer.includes("OnUnit"));
   const isInstanceStarting = downInstance?.state === "activating" && !downInstance.isPausing;
@@ -298,6 +301,7 @@ export async function serviceStatus(
     state,
     ...(isElapsed && { isElapsed }),
     ...(downInstance && { downInstance }),
+    ...(parts.length > 0 && { parts }),
     ...((isStarting || isInstanceStarting) && { isStarting: true }),
     isEnabled: isUnknown
       ? programError(`it is not known whether ${name} is enabled`, output)
@@ -390,28 +394,52 @@ export async function explainForeignMask(
   return `${unit} is masked by ${file}, which systemctl does not remove; install a unit file in its place`;
 }
 
-const INSTANCES_SCRIPT = 'systemctl show -p Id,Type,ActiveState,SubState -- "$@"';
+const PARTS_SCRIPT = "TZ=UTC systemctl show -p " +
+  'Id,Type,ActiveState,SubState,Result,InvocationID,NRestarts,ActiveEnterTimestamp -- "$@"';
 
 /**
- * Finds a failed instance of a grouping unit, or a stopped instance if none is running. A unit such as
- * Debian's `postgresql` has no process, and stays active whatever happens to its instances.
+ * Reads the parts of a unit that only groups others. A target, or a service such as Debian's `postgresql`, has no
+ * process, and stays active whatever happens to its parts.
  */
-async function findDownInstance(
-  unit: UnitProperties,
-  context: ProbeContext,
-): Promise<ServiceStatus["downInstance"]> {
-  const started = `${unit.Wants} ${unit.Requires}`.split(" ");
-  const args = (unit.ConsistsOf ?? "").split(" ").filter((name) =>
-    name.startsWith(unit.Id!.replace(/\.service$/, "@")) && started.includes(name)
-  );
-  if (unit.SubState !== "exited" || args.length === 0) return undefined;
-  const output = await runScript(INSTANCES_SCRIPT, args, context);
+async function readParts(unit: UnitProperties, context: ProbeContext): Promise<UnitProperties[]> {
+  const isGroup = unit.Id!.endsWith(".target")
+    ? unit.ActiveState === "active"
+    : unit.SubState === "exited";
+  const started = listUnitNames(`${unit.Wants} ${unit.Requires}`);
+  const args = listUnitNames(unit.ConsistsOf ?? "")
+    .filter((name) => name.endsWith(".service") && started.includes(name));
+  if (!isGroup || args.length === 0) return [];
+  const output = await runScript(PARTS_SCRIPT, args, context);
   if (output.code !== 0) throw programError(`the instances of ${unit.Id} are not known`, output);
-  const instances = output.stdout.split("\n\n").filter((text) => !/^Type=oneshot$/m.test(text))
-    .map((text) => ({
-      name: /^Id=(.*)/m.exec(text)?.[1] ?? "",
-      state: /^ActiveState=(.*)/m.exec(text)?.[1] ?? "",
-      isPausing: /^SubState=.*auto-restart/m.test(text),
+  return output.stdout.split("\n\n").map(parseUnitProperties)
+    .filter(({ Id, Type }) => Id && Type !== "oneshot");
+}
+
+/** `systemctl show` quotes a name with a backslash. */
+function listUnitNames(list: string): string[] {
+  return list.split(" ").map((name) => name.startsWith('"') ? JSON.parse(name) : name);
+}
+
+/** Whether systemd is going to start a unit again that has ended. */
+export function isAwaitingRestart({ SubState = "" }: UnitProperties): boolean {
+  return SubState.includes("auto-restart");
+}
+
+/**
+ * Finds a failed instance of a grouping unit, or a stopped instance if none is running. Its other parts may be optional.
+ */
+function findDownInstance(
+  unit: UnitProperties,
+  parts: readonly UnitProperties[],
+): ServiceStatus["downInstance"] {
+  const prefix = unit.Id!.replace(UNIT_TYPE, "@");
+  const instances = parts.filter(({ Id }) =>
+    Id!.startsWith(prefix) || (unit.Id!.endsWith(".target") && Id!.includes("@"))
+  )
+    .map((part) => ({
+      name: part.Id!,
+      state: part.ActiveState ?? "",
+      isPausing: isAwaitingRestart(part),
     }));
   const isAnyRunning = instances.some(({ state }) => RUNNING_STATES.includes(state));
   return instances.find(({ state }) => state === "failed") ??

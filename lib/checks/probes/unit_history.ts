@@ -52,6 +52,8 @@ const STEPS = [
 
 /** Results of runs that did not end by themselves, although systemd may call them a success. */
 const [STOPPED, KILLED, CUT_OFF] = ["a stop", "signal", "a reboot"];
+/** The signals of Linux from 1 on. */
+const SIGNALS = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM".split(" ");
 /** `CLD_KILLED` and `CLD_DUMPED` in `ExecMainCode`. */
 const KILLED_CODES = ["2", "3"];
 
@@ -221,6 +223,16 @@ export interface UnitMessage {
   readonly boot: string | undefined;
   /** The exit code or the signal of a process that has failed. */
   readonly exitStatus: string | undefined;
+  /** How that process has ended: `exited`, `killed` or `dumped`. */
+  readonly exitKind?: string | undefined;
+  /** The setting that has started that process, such as `ExecStart`. */
+  readonly command?: string | undefined;
+}
+
+/** The name of a signal of Linux, such as `SIGSEGV`, or else its number. */
+export function nameSignal(number: number): string {
+  const name = SIGNALS[number - 1];
+  return name ? `SIG${name}` : String(number);
 }
 
 /** The oldest first; none if the journal cannot be read. */
@@ -251,6 +263,11 @@ journalctl -q -o cat --since "@$since" ${
 } 2>/dev/null | tail -n ${lines}`;
 }
 
+/** Parses what `systemctl show` prints for one unit. */
+export function parseUnitProperties(block: string): UnitProperties {
+  return Object.fromEntries(Array.from(block.matchAll(/^(\w+)=(.*)$/gm), ([, ...pair]) => pair));
+}
+
 /** Parses the output of `journalctl --output=json`. */
 export function parseUnitMessages(output: string): UnitMessage[] {
   return nonBlankLines(output).map((line) => {
@@ -263,6 +280,8 @@ export function parseUnitMessages(output: string): UnitMessage[] {
       result: entry.UNIT_RESULT,
       invocation: entry.INVOCATION_ID ?? entry.USER_INVOCATION_ID,
       exitStatus: entry.EXIT_STATUS,
+      exitKind: entry.EXIT_CODE,
+      command: entry.COMMAND,
       boot: entry._BOOT_ID,
     };
   });

@@ -18,6 +18,7 @@ import type { CheckResult } from "../../model/check.ts";
 import type { StampedBytes } from "../../model/file_stamp.ts";
 import type { FileOperation } from "../writer/operations.ts";
 import type { FieldProblem, FieldValues, ProbeContext, ProbeOutcome } from "../probe_context.ts";
+import type { Workload } from "../probes/workloads/workload.ts";
 import type { ProjectSpec } from "../probes/compose/spec.ts";
 import type { ArtifactPull } from "../artifact_access.ts";
 
@@ -190,6 +191,8 @@ export interface RepairTraits {
   readonly provesItself?: boolean;
   /** Present for a type that adds the steps validate, restart and verify to a change. */
   service?(fields: FieldValues): ServiceTraits;
+  /** The lasting services or containers in what its probe has `seen`; undefined if that does not show them. */
+  listWorkloads?(seen: unknown): readonly Workload[] | undefined;
   /** The files of a service that subscribes to their checks without naming them. The fields may have variables. */
   listOwnFiles?(fields: FieldValues): readonly string[];
   /** The files that such a service sees only after a restart. `read` returns the text that the role gives a path. */

@@ -7,6 +7,7 @@ import type { Verb } from "../../model/change_groups.ts";
 import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 import type { ProbeContext } from "../probe_context.ts";
 import {
+  isAwaitingRestart,
   known,
   RUNNING_STATES,
   serviceManager,
@@ -14,7 +15,7 @@ import {
   serviceStatus,
   unitName,
 } from "../probes/service_managers.ts";
-import { printUnitLog, uptimeMs } from "../probes/unit_history.ts";
+import { printUnitLog, type UnitProperties, uptimeMs } from "../probes/unit_history.ts";
 import { listDependents, listSockets } from "../probes/unit_relations.ts";
 import { splitUserUnit, USER_SYSTEMCTL, type WorkloadName } from "../probes/workloads/workload.ts";
 import type { ProgramOperation } from "./repair.ts";
@@ -22,7 +23,7 @@ import { STALE_UNITS } from "./stale_units.ts";
 import { isInUnitFolder } from "./unit_reload.ts";
 
 /**
- * Runs a systemctl command on a unit. It resets the unit first, since systemd refuses to start a unit that
+ * Runs a systemctl command on a unit. It resets the unit and the parts that it starts first, since systemd refuses to start a unit that
  * has started too often. On failure it prints the unit's journal. A restart of a service is also the only time at
  * which its sockets can get new addresses. A socket's service is stopped with it, because systemd refuses to start
  * a socket while its service runs.
@@ -35,7 +36,11 @@ const RESTART = {
   text: `${TOOL_ENVIRONMENT}
 ${STALE_UNITS}
 [ "$1" != restart ] || revive_sockets "$2" || exit
-systemctl reset-failed -- "$2" 2>/dev/null
+parts=
+for part in $(list_related ConsistsOf "$2"); do
+  case " $(list_related Wants "$2") $(list_related Requires "$2") " in *" $part "*) parts="$parts $part" ;; esac
+done
+systemctl reset-failed -- "$2" $parts 2>/dev/null
 since=$(date +%s)
 control() { systemctl --no-ask-password "$@"; }
 attempt() {
@@ -98,8 +103,13 @@ export interface UnitState {
   readonly invocation?: string | undefined;
   /** A timestamp that changes with each state change, including a reload. */
   readonly changedAt?: string | undefined;
-  /** The number of automatic restarts since it was last started, reloaded by a change, or reset. */
+  /**
+   * The number of automatic restarts since it was last started, reloaded by a change, or reset. For a unit that groups
+   * others, this and `isAwaitingRestart` describe the `worstPart`.
+   */
   readonly restarts: number;
+  /** Present if a part of such a unit has crashed: the one that has done so most often. */
+  readonly worstPart?: string | undefined;
   /** Whether systemd has noticed that a file of the unit has changed. */
   readonly needsUnitReload: boolean;
   /** Whether the unit becomes inactive again when it has finished its work. */
@@ -192,15 +202,19 @@ export async function isOwnUnit(unit: string, context: ProbeContext): Promise<bo
 function toUnitState(name: string, status: ServiceStatus | undefined): UnitState {
   const { unit = {} } = status ?? {};
   const active = known(status?.state ?? "");
-  const isAwaitingRestart = unit.SubState?.includes("auto-restart") === true;
-  const down = active === "failed" || isAwaitingRestart ? "crashed" : "stopped";
+  const countCrashes = (it: UnitProperties) =>
+    (Number(it.NRestarts) || 0) + Number(isAwaitingRestart(it));
+  const [worst] = (status?.parts ?? []).filter((it) => countCrashes(it) > 0)
+    .sort((a, b) => countCrashes(b) - countCrashes(a));
+  const down = active === "failed" || isAwaitingRestart(unit) ? "crashed" : "stopped";
   return {
     unit: unit.Id ?? unitName(name),
     state: RUNNING_STATES.includes(active) ? "running" : status?.isStarting ? "starting" : down,
-    isAwaitingRestart,
+    isAwaitingRestart: isAwaitingRestart(worst ?? unit),
+    ...worst && { worstPart: worst.Id },
     invocation: unit.InvocationID || undefined,
     changedAt: unit.StateChangeTimestampMonotonic || undefined,
-    restarts: Number(unit.NRestarts) || 0,
+    restarts: Number((worst ?? unit).NRestarts) || 0,
     needsUnitReload: unit.NeedDaemonReload === "yes",
     isOneshot: isPlainOneshot(status),
     hasOpenReload: active === "reloading" || unit.ReloadResult === "timeout",

@@ -83,7 +83,8 @@ export async function examine(
   const outcome = attempt.found?.outcome;
   const fingerprint = () => hashFingerprint(task);
   if (outcome) {
-    task.run.onExamined?.(task.check.name, { outcome, isDown: task.isDown, fingerprint });
+    const seen = attempt.hasProbed ? task.seen : undefined;
+    task.run.onExamined?.(task.check.name, { outcome, isDown: task.isDown, seen, fingerprint });
   }
   return attempt;
 }

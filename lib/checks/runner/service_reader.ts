@@ -7,7 +7,7 @@ import { pause } from "../../base/platform/on_abort.ts";
 import { withChangeOrder } from "../../model/change_groups.ts";
 import { findPeriodMs, isCrashLoop, mayBeInCrashLoop } from "../probes/crash_loop.ts";
 import { readUnitPorts, type UnitPorts } from "../probes/sockets.ts";
-import { readContainerLines } from "../probes/docker/containers.ts";
+import { readContainerLines, readLinesBefore } from "../probes/docker/containers.ts";
 import { DOCKER } from "../probes/workloads/docker.ts";
 import { SYSTEMD, USER_SYSTEMD } from "../probes/workloads/systemd.ts";
 import {
@@ -26,6 +26,8 @@ import {
 import type { UnitState } from "../repairs/units.ts";
 import {
   type CrashLog,
+  LINES_MAX,
+  type LogTask,
   readServiceLog,
   type ServiceLog,
   toServiceOutput,
@@ -53,6 +55,13 @@ const HISTORY_DELAY_MS = 1_000;
 const LOG_DELAY_MS = 50;
 /** The lines in which a crash is searched. Docker may have started the container again since. */
 const LOG_LINES = 500;
+
+/** Reads the logs of the past crashes of one workload. */
+export interface CrashReader {
+  redact(text: string): string;
+  /** The last lines before an end, as they may leave the member. Never rejects. */
+  readLines(end: WorkloadEnd): Promise<string>;
+}
 
 /** Reads units and containers, their ports and their logs. It changes nothing. */
 export class HostServiceReader {
@@ -108,6 +117,11 @@ export class HostServiceReader {
     return (await asked.ends)?.get(name);
   }
 
+  /** Waits until the histories of the supervisors have caught up with their states. */
+  async awaitHistory(): Promise<void> {
+    await pause(HISTORY_DELAY_MS, this.#pipeline.timers, this.#pipeline.closing);
+  }
+
   async #readEnds(kind: WorkloadKind, names: ReadonlySet<string>): Promise<EndsByName | undefined> {
     await Promise.resolve();
     this.#asked.delete(kind);
@@ -126,7 +140,7 @@ export class HostServiceReader {
     now: Workload,
     { sinceMs, mayEnd }: { readonly sinceMs: number; readonly mayEnd: boolean },
   ): Promise<{ ends: readonly WorkloadEnd[]; isComplete: boolean }> {
-    const { clock, timers, closing } = this.#pipeline;
+    const { clock } = this.#pipeline;
     const count = countEnds(last, now);
     // The stop of a workload that was `stopping` has begun earlier.
     const hasChange = (ends: readonly WorkloadEnd[] | undefined) =>
@@ -134,7 +148,7 @@ export class HostServiceReader {
       ends?.some(({ atMs }) => atMs >= sinceMs || last.state === "stopping");
     let ends = await this.listEnds(now);
     if (!hasChange(ends) || (!hasProcess(now) && ends?.at(-1)?.how === "requested")) {
-      await pause(HISTORY_DELAY_MS, timers, closing);
+      await this.awaitHistory();
       ends = await this.listEnds(now);
     }
     if (hasChange(ends)) return { ends: ends ?? [], isComplete: true };
@@ -176,11 +190,7 @@ export class HostServiceReader {
     run: Omit<Run, "mode">,
     { check, workload, sinceMs }: { check: string; workload: WorkloadName; sinceMs: number },
   ): Promise<CrashLog> {
-    const checks = withChangeOrder(run.checks);
-    const redactor = new RunRedactor(() => checks);
-    const parts = { run, redactor, stopping: this.#pipeline.closing };
-    // The redactor learns the secrets and the confidential files from the tasks.
-    const tasks = await Promise.all(checks.map((each) => this.#tasks.makeIdle(parts, each)));
+    const { tasks, redactor } = await this.#makeTasks(run);
     const task = tasks.find((each) => each.check.name === check)!;
     const untilMs = this.#pipeline.clock.wallMs();
     const { output, exit } = workload.kind !== "container"
@@ -188,6 +198,51 @@ export class HostServiceReader {
       : await this.#readContainerLog(task, workload, sinceMs);
     const sorted = redactor.serviceOutput(task, redactor.audience([task]), output);
     return { ...sorted, exit, workload: { ...workload, name: redactor.text(workload.name) } };
+  }
+
+  /**
+   * Prepares to read the logs of a workload, which the checks `naming` of some runs name. They are redacted by the
+   * secrets of all runs. Undefined if none of those checks exists.
+   */
+  async openCrashReader(
+    runs: readonly { readonly run: Omit<Run, "mode">; readonly naming: readonly string[] }[],
+    workload: WorkloadName,
+  ): Promise<CrashReader | undefined> {
+    const made = await Promise.all(runs.map(({ run }) => this.#makeTasks(run)));
+    const named = made.flatMap(({ tasks }, index) =>
+      tasks.filter(({ check }) => runs[index]!.naming.includes(check.name))
+    );
+    // The check with the narrowest audience decides.
+    const task = named.find((it) => it.redactor.audience([it]) === "member") ?? named[0];
+    if (task === undefined) return undefined;
+    const redact = (text: string) => made.reduce((rest, it) => it.redactor.text(rest), text);
+    const reading: LogTask = { ...task, redactor: { text: redact } };
+    const readLines = async ({ atMs, instance = workload.name }: WorkloadEnd) => {
+      const untilMs = atMs + LOG_DELAY_MS;
+      const readContainer = async () => {
+        const lines = await ignoreHostError(
+          this.#pipeline.units.askDocker((context) =>
+            readLinesBefore(instance, { untilMs, lines: LINES_MAX }, context)
+          ),
+        );
+        return toServiceOutput(reading, describeWorkload(workload), lines?.slice(-LOG_LINES) ?? []);
+      };
+      const output = workload.kind === "container" ? await readContainer() : (await readServiceLog(
+        { task: reading, unit: workload.name },
+        { sinceMs: 1_000, untilMs },
+      )).output;
+      return task.redactor.serviceOutput(task, task.redactor.audience([task]), output).text;
+    };
+    return { redact, readLines };
+  }
+
+  /** The redactor learns the secrets and the confidential files from the tasks. */
+  async #makeTasks(run: Omit<Run, "mode">): Promise<{ tasks: Task[]; redactor: RunRedactor }> {
+    const checks = withChangeOrder(run.checks);
+    const redactor = new RunRedactor(() => checks);
+    const parts = { run, redactor, stopping: this.#pipeline.closing };
+    const tasks = await Promise.all(checks.map((each) => this.#tasks.makeIdle(parts, each)));
+    return { tasks, redactor };
   }
 
   async #readContainerLog(

@@ -73,6 +73,8 @@ export interface Examination {
   readonly outcome: Outcome;
   /** Whether a service, a container or a process that must run does not. */
   readonly isDown?: boolean | undefined;
+  /** The state that its probe has kept. */
+  readonly seen?: unknown;
   /** Returns the hash of the check's filled-in form. */
   readonly fingerprint?: () => string;
 }

@@ -69,11 +69,11 @@ export const WATCH_COMMANDS = {
   }),
   history: defineCommand({
     brief: "show past events",
-    summary: "show past events: failures, repairs, roll-outs, and changes to schedules and " +
-      "silences",
+    summary: "show past events: failures, repairs, crashes, roll-outs, and changes to " +
+      "schedules and silences",
     details: "NAME limits the history to one schedule or check, and may have the form " +
       "SCHEDULE/CHECK. Each member keeps its own events for 30 days. -v also shows the output of " +
-      "repairs.",
+      "repairs, and the last lines of crashes.",
     exitCodes: {
       0: "The events were shown.",
       2: INVALID_USAGE,

@@ -3,7 +3,15 @@
  * @module
  */
 import { CHECK_NAME_MAX_BYTES, REASON_MAX_BYTES } from "../../base/limits.ts";
-import { boolean, count, type Decoded, optional, row, text } from "../../base/msgpack_codec.ts";
+import {
+  boolean,
+  count,
+  type Decoded,
+  optional,
+  row,
+  text,
+  trailing,
+} from "../../base/msgpack_codec.ts";
 import { SCHEDULE_NAME } from "../schedule_codec.ts";
 import { TIME } from "../value_codecs.ts";
 import { admin, open } from "../visibility.ts";
@@ -29,6 +37,8 @@ export const CRASH_NOTE_FIELDS = {
   signal: open(optional(text({ max: 32 }))),
   /** Whether the kernel or systemd-oomd has killed it for lack of memory. */
   isOutOfMemory: open(optional(boolean)),
+  /** When the member has found the first crash. Receivers hear of it within `REPAIR_NEWS_MS` of this time. */
+  notedAtMs: open(trailing(TIME)),
 };
 
 /** A crash or a crash loop, without its last lines. Every role may read it. */

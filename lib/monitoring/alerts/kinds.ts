@@ -20,6 +20,7 @@ export const ALERT_KINDS = [
   "deployment",
   "deploy",
   "daemon_degraded",
+  "crash",
 ] as const;
 
 /** One of `ALERT_KINDS`. */
@@ -82,6 +83,13 @@ const KINDS: Readonly<Record<AlertKind | "halt", KindRules>> = {
     problem: "ran its repair on",
     recovery: "is no longer repaired",
     topic: " about its repair",
+  },
+  crash: {
+    endedBy: "age",
+    listsNews: true,
+    problem: "had a crash on",
+    recovery: "has no recent crash",
+    topic: " about its crashes",
   },
   brake: {
     endedBy: "repair",

@@ -5,7 +5,8 @@
  */
 import { encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
 import { readRecord, type Records } from "../../base/platform/records.ts";
-import { type CrashEvent, crashKey } from "../../model/views/crash.ts";
+import { type CrashEvent, crashKey, type CrashNote } from "../../model/views/crash.ts";
+import { REPAIR_NEWS_MS } from "../../model/views/fleet_model.ts";
 import { EVENT } from "./codec.ts";
 import { PAGE_MAX_BYTES } from "./methods.ts";
 
@@ -13,6 +14,8 @@ import { PAGE_MAX_BYTES } from "./methods.ts";
 export const CRASHES_MAX = 1_000;
 /** Only this number of the newest crash events keep their last lines. */
 export const CRASHES_WITH_LINES_MAX = 100;
+/** Maximum crash events in a summary. */
+const NEWS_MAX = 50;
 
 /** Crash events, the newest first. The next page begins before the time `nextMs`. */
 export interface CrashPage {
@@ -28,6 +31,9 @@ export class CrashStore {
   /** The keys of those that are stored with lines, in the same order. */
   readonly #withLines = new Set<string>();
 
+  /** The last `NEWS_MAX` events, as they were first noted. A summary is then not sent again for each crash of a loop. */
+  #news: readonly CrashNote[] = [];
+
   /** Raises `StoreError`. */
   constructor(records: Records) {
     this.#records = records;
@@ -38,6 +44,11 @@ export class CrashStore {
   /** All events without their lines, in the order of their last crashes. */
   list(): CrashEvent[] {
     return [...this.#known.values()];
+  }
+
+  /** The latest events that receivers should hear of at a Unix time. */
+  listNews(nowMs: number): CrashNote[] {
+    return this.#news.filter(({ notedAtMs = 0 }) => nowMs - notedAtMs < REPAIR_NEWS_MS);
   }
 
   /** Adds an event or replaces that of the same loop, without waiting for the disk. */
@@ -80,6 +91,10 @@ export class CrashStore {
 
   #remember({ log, ...event }: CrashEvent): void {
     const key = crashKey(event);
+    if (!this.#known.has(key)) {
+      const { type: _type, node: _node, ...note } = event;
+      this.#news = [...this.#news, note].slice(-NEWS_MAX);
+    }
     this.#known.delete(key);
     this.#withLines.delete(key);
     this.#known.set(key, event);

@@ -31,6 +31,7 @@ import type {
   OwnState,
   RunState,
 } from "../../model/views/fleet_model.ts";
+import type { Crash, CrashNote } from "../../model/views/crash.ts";
 import { fingerprintOf } from "../../model/views/fleet/fingerprint.ts";
 import {
   type RepairEvent,
@@ -128,6 +129,7 @@ export class Fleet implements FleetView {
   readonly #name: string;
   readonly #timers: TimerSet;
   readonly #log: EventLog;
+  readonly #crashes: CrashStore;
   readonly #pending = new PendingRepairs();
   readonly #own: OwnChecks;
   readonly #publisher: Publisher;
@@ -158,8 +160,8 @@ export class Fleet implements FleetView {
     this.#absences = new MemberAbsences(peers, clock);
     const timers = new TimerSet(options.timers);
     this.#timers = timers;
-    const crashes = new CrashStore(records("fleet.crash_events"));
-    this.#log = new EventLog(records("fleet.history"), clock, name, crashes);
+    this.#crashes = new CrashStore(records("fleet.crash_events"));
+    this.#log = new EventLog(records("fleet.history"), clock, name, this.#crashes);
     this.#own = new OwnChecks({
       self: name,
       records: records("fleet.runs"),
@@ -260,6 +262,17 @@ export class Fleet implements FleetView {
     this.#log.append({ ...control, type: "batch_control", atMs, node: this.#name });
   }
 
+  /** Records a crash on this node, or a further one of a loop. */
+  recordCrash(crash: Crash): void {
+    this.#log.append({ ...crash, type: "crash", node: this.#name });
+    this.#publishChanges();
+  }
+
+  /** The crashes on this node, without their last lines. */
+  listCrashes(): CrashNote[] {
+    return this.#crashes.list();
+  }
+
   /** To be called when a member has changed in any way. */
   memberChanged(name: string): void {
     const change = this.#absences.update(name);
@@ -294,6 +307,7 @@ export class Fleet implements FleetView {
     const degraded = this.#monitor.list();
     const rollingOut = this.#rollouts.listAffected(this.#schedules.values());
     const refused = this.#options.listRefused?.() ?? [];
+    const crashes = this.#crashes.listNews(this.#options.clock.wallMs());
     return {
       ...state,
       runs,
@@ -303,6 +317,7 @@ export class Fleet implements FleetView {
       ...(degraded.length > 0 && { degraded }),
       ...(this.#monitor.isSlow && { isSlow: true }),
       ...(refused.length > 0 && { refused }),
+      ...(crashes.length > 0 && { crashes }),
     };
   }
 

@@ -20,6 +20,7 @@ import { BASELINE_RECORDS } from "./member/baselines.ts";
 import { StepOrder } from "./member/order.ts";
 import { RecentRuns } from "./member/recent_runs.ts";
 import { Reporter } from "./member/reporter.ts";
+import { WatchedPeriods } from "./member/watch/periods.ts";
 import { Watches } from "./member/watch/watches.ts";
 import type { Watch } from "./member/watch/watch.ts";
 import { type Deployment, DEPLOYMENTS, isIgnored, shortenId } from "./record.ts";
@@ -47,6 +48,8 @@ const ANSWER_WAIT_MS = 1_000;
 
 /** The deployments of one node, from its construction to `close`. */
 export class Deployments {
+  /** When deployments have watched the workloads of this member. */
+  readonly watched: WatchedPeriods;
   readonly #host: DeploymentHost;
   readonly #timers: TimerSet;
   readonly #runs: RecentRuns;
@@ -68,7 +71,10 @@ export class Deployments {
       awaitTurn: (id, name) => this.#order.awaitEarlierRollbacks(id, name),
       listRestarted: (name) => this.#watches.listRestarted(name),
     });
+    this.watched = new WatchedPeriods(host.clock, (id, name) => this.#isWatching(id, name));
+    host.store.onChange(() => this.watched.review());
     this.#watches = new Watches(host, {
+      periods: this.watched,
       listRepaired: (name) =>
         new Set([
           ...this.#rollbacks.findChanges(name)?.checks ?? [],
@@ -121,6 +127,7 @@ export class Deployments {
   /** To be called with each run and repair of this node. */
   notice(event: ScheduleRan | RepairEvent): void {
     this.#watches.dropOutdated(event.schedule);
+    this.watched.review();
     if (event.type === "schedule_ran") {
       this.#runs.noteRun(event, () => this.#isDeploying());
       this.#order.noteRun(event.schedule);
@@ -202,6 +209,19 @@ export class Deployments {
     return store.all().some(({ id, state }) =>
       store.isLive(id) || (state !== "committed" && store.silentForMs(id) < UNATTENDED_MS)
     );
+  }
+
+  /** Whether a deployment is still judged, or has yet to roll a schedule back on this member. */
+  #isWatching(id: string, name: string): boolean {
+    const { store } = this.#host;
+    const state = store.get(id)?.state;
+    if (state === undefined) return false;
+    const { deployment, rollback } = this.#rollbacks.findChanges(name) ?? {};
+    if (store.isLive(id) || (deployment === id && rollback?.state === "pending")) return true;
+    const isUnsettled = state === "aborted"
+      ? deployment === id && !rollback
+      : state !== "committed";
+    return isUnsettled && store.silentForMs(id) < UNATTENDED_MS;
   }
 
   /** The reporters that may watch a schedule, the newest first. That of its stage is created if needed. */

@@ -3,6 +3,7 @@
  * @module
  */
 import { resolve } from "@std/path";
+import { ignoreHostError } from "../../../base/errors.ts";
 import type { ProbeContext } from "../../probe_context.ts";
 import { findPeriodMs, isCrashLoop, mayBeInCrashLoop } from "../crash_loop.ts";
 import { nonBlankLines, programError } from "../programs.ts";
@@ -13,6 +14,15 @@ import { fetchContainerIds, fetchEvents, fetchObjects } from "./engine.ts";
 /** The prefix of the labels that Compose gives its containers. */
 export const LABEL = "com.docker.compose";
 
+/** The end of the name of a container that is being stopped for its successors. */
+export const RETIRING = "-retiring";
+
+/** Docker reports a kill for lack of memory within this time of the end, before or after it. */
+const OOM_DELAY_MS = 2_000;
+/** The newest lines of a log in which an earlier time is searched first. */
+const TAIL_LINES = 500;
+/** The periods before that time which are read next, one after the other. */
+const LOG_SPANS_MS = [2_000, 60_000, 3_600_000];
 /** The signals by which `docker kill` asks for an end: INT, QUIT, KILL and TERM. */
 const STOP_SIGNALS = ["2", "3", "9", "15"];
 /** The exit codes of a program that INT or TERM has ended. */
@@ -32,6 +42,8 @@ export interface DockerContainer {
   readonly failedProbes: number;
   /** 0 while it runs. */
   readonly exitCode: number;
+  /** Whether the kernel has killed one of its processes for lack of memory since its last start. */
+  readonly isOutOfMemory: boolean;
   /** The number of automatic restarts since the last manual start. */
   readonly restarts: number;
   readonly restartPolicy: "no" | "on-failure" | "always" | "unless-stopped";
@@ -74,6 +86,7 @@ export interface InspectedObject {
   readonly State: {
     readonly Status: DockerContainer["status"];
     readonly ExitCode: number;
+    readonly OOMKilled?: boolean;
     readonly StartedAt: string;
     readonly FinishedAt: string;
     readonly Health?:
@@ -130,6 +143,7 @@ export function toContainer(inspected: InspectedObject): DockerContainer {
     health: State.Health?.Status,
     failedProbes: State.Health?.FailingStreak ?? 0,
     exitCode: State.ExitCode,
+    isOutOfMemory: State.OOMKilled === true,
     restarts: inspected.RestartCount,
     restartPolicy: HostConfig.RestartPolicy.Name || "no",
     isAutoRemoved: HostConfig.AutoRemove,
@@ -147,7 +161,7 @@ export function listComposeFiles({ composeLabels: labels }: DockerContainer): st
 
 /** An event, as Docker prints it. */
 export interface ContainerEvent {
-  readonly Action: "start" | "kill" | "die" | "stop";
+  readonly Action: "start" | "kill" | "die" | "stop" | "oom";
   readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> };
   readonly timeNano: number;
 }
@@ -170,7 +184,7 @@ export async function listEndsOfContainers(
 ): Promise<EndsByName> {
   // The client would cut a relative time to whole seconds.
   const until = (context.host.services.clock.wallMs() / 1_000).toFixed(3);
-  const event = ["start", "kill", "die", "stop"];
+  const event = ["start", "kill", "die", "stop", "oom"];
   const fetched = await fetchEvents(until, { container: containers, event }, context);
   const output = fetched ?? await askDocker([
     ...["events", "--since=1", `--until=${until}`],
@@ -179,20 +193,35 @@ export async function listEndsOfContainers(
     "--format={{json .}}",
   ], context);
   const all = nonBlankLines(output).map(parseOutput<ContainerEvent>);
-  return new Map(containers.map((container) => {
-    // The filter also matches longer names.
-    const events = all.filter(({ Actor }) =>
-      [Actor?.ID, Actor?.Attributes.name].includes(container)
-    );
-    return [container, events.length > 0 ? findContainerEnds(events) : undefined];
-  }));
+  return new Map(containers.map((container) => [container, selectContainerEnds(all, container)]));
+}
+
+/**
+ * The ends of the containers with a name or an id, the oldest first; `undefined` if no event is about one. Docker's
+ * filter also matches longer names. Of those, only the name that `start-first` gives an old container counts.
+ */
+export function selectContainerEnds(
+  all: readonly ContainerEvent[],
+  container: string,
+): WorkloadEnd[] | undefined {
+  const events = all.filter(({ Actor }) =>
+    Actor?.ID === container ||
+    [container, container + RETIRING].includes(Actor?.Attributes.name ?? "")
+  );
+  if (events.length === 0) return undefined;
+  return [...Map.groupBy(events, ({ Actor }) => Actor.ID).values()].flatMap(findContainerEnds)
+    .sort((a, b) => a.atMs - b.atMs);
 }
 
 /** The ends in the events of a container. `stop` comes before or after its `die`, or alone between two runs. */
-export function findContainerEnds(events: readonly ContainerEvent[]): WorkloadEnd[] {
+export function findContainerEnds(all: readonly ContainerEvent[]): WorkloadEnd[] {
+  const events = all.filter(({ Action }) => Action !== "oom");
+  const killsMs = all.filter(({ Action }) => Action === "oom").map((it) => it.timeNano / 1e6);
   const ends: WorkloadEnd[] = [];
   let [isAsked, hasSignal] = [false, false];
-  for (const [index, { Action, Actor: { Attributes }, timeNano }] of events.entries()) {
+  for (
+    const [index, { Action, Actor: { ID: instance, Attributes }, timeNano }] of events.entries()
+  ) {
     const atMs = timeNano / 1e6;
     if (Action === "start") [isAsked, hasSignal] = [false, false];
     if (Action === "kill") {
@@ -208,7 +237,9 @@ export function findContainerEnds(events: readonly ContainerEvent[]): WorkloadEn
     // An image may have any `STOPSIGNAL`.
     const isRequested = isAsked || (hasSignal && events[index + 1]?.Action === "stop");
     const own = exitCode === 0 ? "clean" : TERMINATED_CODES.includes(exitCode) ? "signal" : "error";
-    ends.push({ atMs, how: isRequested ? "requested" : own, exitCode });
+    const isOutOfMemory = own === "error" &&
+      killsMs.some((ms) => Math.abs(ms - atMs) < OOM_DELAY_MS);
+    ends.push({ atMs, how: isRequested ? "requested" : own, exitCode, isOutOfMemory, instance });
   }
   return ends;
 }
@@ -236,12 +267,41 @@ export async function readContainerLines(
   },
   context: ProbeContext,
 ): Promise<string[]> {
-  const args = ["logs", "--timestamps", `--tail=${lines}`, "--", container];
+  const entries = await readLogEntries(container, [`--tail=${lines}`], context);
+  return entries.filter(({ atMs }) => sinceMs <= atMs && atMs <= untilMs).map(({ text }) => text);
+}
+
+/**
+ * At least the last `lines` that a container has written up to a Unix time, as far as it has any. They are not redacted.
+ * Docker applies `--tail` before `--until`, so a container that has written much since is read by time.
+ */
+export async function readLinesBefore(
+  container: string,
+  { untilMs, lines }: { readonly untilMs: number; readonly lines: number },
+  context: ProbeContext,
+): Promise<string[]> {
+  const tail = await readLogEntries(container, [`--tail=${TAIL_LINES}`], context);
+  let entries = tail.filter(({ atMs }) => atMs <= untilMs);
+  for (const spanMs of tail.length < TAIL_LINES ? [] : LOG_SPANS_MS) {
+    if (entries.length >= lines) break;
+    const [since, until] = [untilMs - spanMs, untilMs].map((ms) => (ms / 1_000).toFixed(3));
+    const flags = [`--since=${since}`, `--until=${until}`];
+    const found = await ignoreHostError(readLogEntries(container, flags, context)) ?? [];
+    if (found.length > entries.length) entries = found;
+  }
+  return entries.map(({ text }) => text);
+}
+
+async function readLogEntries(
+  container: string,
+  flags: readonly string[],
+  context: ProbeContext,
+): Promise<{ atMs: number; text: string }[]> {
+  const args = ["logs", "--timestamps", ...flags, "--", container];
   const { stdout, stderr } = await runDocker(args, context);
-  const entries = [stdout, stderr].flatMap(nonBlankLines).map((line) => {
+  return [stdout, stderr].flatMap(nonBlankLines).map((line) => {
     const [time = "", ...words] = line.split(" ");
     return { time, atMs: Date.parse(time), text: words.join(" ") };
-  });
-  return entries.filter(({ atMs }) => sinceMs <= atMs && atMs <= untilMs)
-    .sort((a, b) => Number(a.time > b.time) - Number(a.time < b.time)).map(({ text }) => text);
+  }).filter(({ atMs }) => atMs >= 0)
+    .sort((a, b) => Number(a.time > b.time) - Number(a.time < b.time));
 }

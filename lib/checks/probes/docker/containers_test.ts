@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { findContainerEnds } from "./containers.ts";
+import { findContainerEnds, selectContainerEnds } from "./containers.ts";
 
 Deno.test("only a stop, or a signal that asks for an end, makes the end of a container requested", () => {
   const rows = [
@@ -19,4 +19,27 @@ Deno.test("only a stop, or a signal that asks for an end, makes the end of a con
     });
     assertEquals(findContainerEnds(events).map(({ how }) => how).join(" "), expected, history);
   }
+});
+
+Deno.test("a container keeps its ends under its retiring name, and an end knows of a lack of memory", () => {
+  const events = [
+    ["start", "web-1"],
+    ["oom", "web-1"],
+    ["die", "web-1"],
+    ["start", "web-1"],
+    ["die", "web-10"],
+    ["kill", "web-1-retiring"],
+    ["die", "web-1-retiring"],
+  ].map(([Action, name], index) => ({
+    Action,
+    Actor: {
+      ID: name.replace("-retiring", "") + "-id",
+      Attributes: { name, signal: "15", exitCode: "137" },
+    },
+    timeNano: index * 1e9,
+  }));
+  assertEquals(
+    selectContainerEnds(events, "web-1").map(({ how, isOutOfMemory }) => [how, isOutOfMemory]),
+    [["error", true], ["requested", false]],
+  );
 });

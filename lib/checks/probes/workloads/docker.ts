@@ -20,6 +20,8 @@ import type { Supervisor, Workload } from "./workload.ts";
 const TIMEOUT_MS = 10_000;
 /** Exit codes above this one stand for a signal. */
 const SIGNAL_BASE = 128;
+/** The exit codes after INT, KILL and TERM, and the one that Docker gives a container after a power cut. */
+const STOPPED_CODES = [130, 137, 143, 255];
 
 /** Reads the containers of Docker. */
 export const DOCKER: Supervisor = {
@@ -32,7 +34,7 @@ export const DOCKER: Supervisor = {
     });
     const nowMs = context.host.services.clock.wallMs();
     return containers.filter(({ status }) => status !== "created")
-      .map((each) => toWorkload(each, nowMs));
+      .map((each) => toContainerWorkload(each, nowMs));
   },
   listEnds: (names, context) => listEndsOfContainers(names, limitCalls(context, TIMEOUT_MS)),
 };
@@ -48,7 +50,9 @@ async function readAll(
   return Array.from((await inspectObjects(wanted, context, "container")).values(), toContainer);
 }
 
-function toWorkload(container: DockerContainer, nowMs: number): Workload {
+/** Converts a container. Its uptime needs the Unix time `nowMs`. */
+export function toContainerWorkload(container: DockerContainer, nowMs?: number): Workload {
+  const { exitCode, isOutOfMemory } = container;
   const { name, status, restartPolicy, composeLabels: { project = "", service = "", oneoff } } =
     container;
   return {
@@ -65,7 +69,9 @@ function toWorkload(container: DockerContainer, nowMs: number): Workload {
     failedProbes: status === "running" && container.health === "unhealthy"
       ? container.failedProbes
       : undefined,
-    uptimeMs: nowMs - container.startedMs,
+    uptimeMs: nowMs === undefined ? nowMs : nowMs - container.startedMs,
+    lastExit: exitCode === 0 ? undefined : { exitCode, isOutOfMemory },
+    mayBeStopped: STOPPED_CODES.includes(exitCode) && !isOutOfMemory,
     trigger: container.isAutoRemoved || oneoff === "True" ? "task" : undefined,
     isEnabled: restartPolicy !== "no",
     mayFinish: restartPolicy === "no" || restartPolicy === "on-failure",

@@ -9,6 +9,7 @@ import { programError, runScript } from "../programs.ts";
 import {
   MESSAGE_IDS,
   parseUnitMessages,
+  parseUnitProperties,
   type UnitMessage,
   type UnitProperties,
   uptimeMs,
@@ -120,22 +121,25 @@ async function readMessages(
  * properties are those of an ordinary service.
  */
 function parseUnits(output: string, names: readonly string[] | undefined): UnitProperties[] {
-  return output.split("\n\n").map(parseProperties)
+  return output.split("\n\n").map(parseUnitProperties)
     .filter(({ Id, ActiveState }) => Id && (names !== undefined || ActiveState !== "inactive"));
 }
 
-function parseProperties(block: string): UnitProperties {
-  return Object.fromEntries(Array.from(block.matchAll(/^(\w+)=(.*)$/gm), ([, ...pair]) => pair));
+/** The name and the state of a unit. */
+export function toUnitRun(unit: UnitProperties, kind: WorkloadKind = "service"): Workload {
+  return {
+    kind,
+    name: unit.Id!,
+    state: readState(unit),
+    start: unit.InvocationID ?? "",
+    restarts: Number(unit.NRestarts) || 0,
+  };
 }
 
 function toWorkload(unit: UnitProperties, kind: WorkloadKind, context: ProbeContext): Workload {
   return {
-    kind,
-    name: unit.Id!,
+    ...toUnitRun(unit, kind),
     aliases: unit.Names?.split(" "),
-    state: readState(unit),
-    start: unit.InvocationID ?? "",
-    restarts: Number(unit.NRestarts) || 0,
     load: ["active", "reloading"].includes(unit.ActiveState!)
       ? unit.StateChangeTimestampMonotonic
       : undefined,

@@ -2,7 +2,7 @@
  * Finds the ends of a service in systemd's own messages, and whether a job has asked for each.
  * @module
  */
-import { MESSAGE_IDS, type UnitMessage } from "../unit_history.ts";
+import { MESSAGE_IDS, nameSignal, type UnitMessage } from "../unit_history.ts";
 import type { WorkloadEnd } from "./workload.ts";
 
 /** A stop that has no message about its beginning follows the end of the unit within this time. */
@@ -18,16 +18,20 @@ export function findUnitEnds(messages: readonly UnitMessage[]): WorkloadEnd[] | 
   const ends: WorkloadEnd[] = [];
   let phase: "up" | "stopping" | "down" | "between" = "up";
   let [invocation, exitStatus]: (string | undefined)[] = [];
-  const end = (atMs: number, how: WorkloadEnd["how"]) => ends.push({ atMs, how });
+  let exit: Partial<WorkloadEnd> | undefined;
+  const end = (atMs: number, how: WorkloadEnd["how"], more?: Partial<WorkloadEnd>) =>
+    ends.push({ ...more, atMs, how });
   for (const { id, atMs, ...message } of messages) {
     switch (id) {
       case MESSAGE_IDS.starting:
       case MESSAGE_IDS.started:
         if (phase === "up" && invocation && invocation !== message.invocation) end(atMs, "clean");
-        [phase, invocation, exitStatus] = ["up", message.invocation, undefined];
+        [phase, invocation, exitStatus, exit] = ["up", message.invocation, undefined, undefined];
         break;
       case MESSAGE_IDS.processExit:
         exitStatus ??= message.exitStatus;
+        // A reload may have failed long before the main process ends.
+        if (exit === undefined || message.command === "ExecStart") exit = readExit(message);
         break;
       case MESSAGE_IDS.stopping:
         end(atMs, "requested");
@@ -37,8 +41,12 @@ export function findUnitEnds(messages: readonly UnitMessage[]): WorkloadEnd[] | 
       case MESSAGE_IDS.failure: {
         const failure = TERMINATED_CODES.includes(exitStatus ?? "") ? "signal" : "error";
         if (phase === "stopping") break;
-        end(atMs, id === MESSAGE_IDS.success ? "clean" : failure);
-        [phase, exitStatus] = ["down", undefined];
+        end(atMs, id === MESSAGE_IDS.success ? "clean" : failure, {
+          ...exit,
+          ...message.result === "oom-kill" && { isOutOfMemory: true },
+          ...phase !== "up" && !exit && { hasNotStarted: true },
+        });
+        [phase, exitStatus, exit] = ["down", undefined, undefined];
         break;
       }
       case MESSAGE_IDS.restartScheduled:
@@ -54,4 +62,12 @@ export function findUnitEnds(messages: readonly UnitMessage[]): WorkloadEnd[] | 
   }
   const starts: string[] = [MESSAGE_IDS.starting, MESSAGE_IDS.started];
   return messages.some(({ id }) => starts.includes(id)) ? ends : undefined;
+}
+
+function readExit(
+  { exitKind = "exited", exitStatus }: Pick<UnitMessage, "exitKind" | "exitStatus">,
+): Partial<WorkloadEnd> {
+  const number = Number(exitStatus);
+  if (!Number.isSafeInteger(number) || number < 0) return {};
+  return exitKind === "exited" ? { exitCode: number } : { signal: nameSignal(number) };
 }

@@ -3,7 +3,7 @@
  * alike, so that one rule finds their crashes.
  * @module
  */
-import type { ProbeContext } from "../../check_type.ts";
+import type { ProbeContext } from "../../probe_context.ts";
 
 /** The kinds of workloads, one for each supervisor. */
 export const WORKLOAD_KINDS = ["service", "container", "user service"] as const;
@@ -67,6 +67,10 @@ export interface Workload extends WorkloadName, WorkloadRun {
   readonly isEnabled?: boolean | undefined;
   /** Whether its supervisor takes a clean end for the end of its work. */
   readonly mayFinish?: boolean | undefined;
+  /** Present if a container is down: how it has ended. */
+  readonly lastExit?: Pick<WorkloadEnd, "exitCode" | "isOutOfMemory"> | undefined;
+  /** Whether a container that has `failed` may only have been stopped, or cut off by the end of Docker. */
+  readonly mayBeStopped?: boolean | undefined;
 }
 
 /** A past end of a workload. */
@@ -79,8 +83,15 @@ export interface WorkloadEnd {
    * - `signal`: it has exited with 130 or 143, as many programs do after INT or TERM.
    */
   readonly how: "requested" | "clean" | "signal" | "error";
-  /** Known only for a container. */
+  /** Docker gives a signal as an exit code above 128. systemd names it, like `SIGSEGV`, and logs no exit code 0. */
   readonly exitCode?: number | undefined;
+  readonly signal?: string | undefined;
+  /** Whether it was killed for lack of memory. */
+  readonly isOutOfMemory?: boolean | undefined;
+  /** Set if systemd has refused to start the unit again, so that no process has ended. */
+  readonly hasNotStarted?: boolean | undefined;
+  /** The id of a container. */
+  readonly instance?: string | undefined;
 }
 
 /** Reads the workloads of one kind. The methods change nothing, and reject with `HostError`. */

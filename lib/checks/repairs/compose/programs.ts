@@ -3,7 +3,7 @@
  * @module
  */
 import { SERVICE_LOG_HEAD } from "../../../model/excerpts.ts";
-import { LABEL } from "../../probes/docker/containers.ts";
+import { LABEL, RETIRING } from "../../probes/docker/containers.ts";
 import { ENTER_PROJECT } from "../../probes/docker/client.ts";
 import { findFolder, type ProjectSpec, selectProject } from "../../probes/compose/spec.ts";
 import type { Project } from "../../probes/compose/project.ts";
@@ -18,9 +18,6 @@ export type ProjectStep = Operation & ProgramOperation & {
 
 /** Starts containers, and creates the missing ones. It awaits the health of those dependencies that the call names. */
 export const START = "--detach --no-deps --no-recreate";
-
-/** The end of the name of a container that is being stopped for its successors. */
-export const RETIRING = "-retiring";
 
 /** Defines `list FILTER...`, which prints the ids of the containers of the project `$1`, and shifts that. */
 const LIST = `project=$1

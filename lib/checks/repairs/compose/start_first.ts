@@ -10,12 +10,12 @@
  */
 import type { ServiceConfig } from "../../probes/compose/config.ts";
 import type { Project, ProjectService, ServiceContainer } from "../../probes/compose/project.ts";
+import { RETIRING } from "../../probes/docker/containers.ts";
 import { wording } from "../steps.ts";
 import {
   dockerProgram,
   type LateNetwork,
   type ProjectStep,
-  RETIRING,
   switchProgram,
   upProgram,
   withholdProgram,

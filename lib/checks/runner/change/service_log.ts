@@ -4,7 +4,7 @@
  */
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { decodeJournalField } from "../../probes/logs/journal_log.ts";
-import { listUnitMatches, MESSAGE_IDS } from "../../probes/unit_history.ts";
+import { listUnitMatches, MESSAGE_IDS, nameSignal } from "../../probes/unit_history.ts";
 import {
   describeWorkload,
   splitUserUnit,
@@ -15,14 +15,13 @@ import { ServiceOutput, type SortedOutput } from "../service_output.ts";
 import { readContainerLog } from "./project_log.ts";
 import type { ChangedService } from "./services.ts";
 
-const LINES_MAX = 20;
+/** The number of lines of a log that are shown. */
+export const LINES_MAX = 20;
 const LINE_MAX_BYTES = 400;
 /** The entries in which a crash is searched. systemd may have started the service again since. */
 const ENTRIES_MAX = 500;
 /** journald may store the last lines of a process after systemd's message about its end. */
 const ENTRIES_AFTER_CRASH = 5;
-/** The signals of Linux from 1 on. */
-const SIGNALS = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM".split(" ");
 
 /**
  * Without `--reverse`, systemd before 254 prints the oldest entries after `--since`. The timeout is short,
@@ -32,6 +31,11 @@ const NEWEST_ENTRIES = "timeout -s KILL 3 journalctl --quiet --all --output=json
   `--lines=${ENTRIES_MAX} --output-fields=MESSAGE,MESSAGE_ID,EXIT_CODE,EXIT_STATUS "$@" 2>/dev/null`;
 
 type Entry = Readonly<Record<string, unknown>>;
+
+/** The part of a `Task` that reads and redacts a log. */
+export type LogTask = Pick<ChangedService["task"], "pipeline" | "stopping"> & {
+  readonly redactor: { text(text: string): string };
+};
 
 /** What the journal says about a service. */
 export interface ServiceLog {
@@ -51,7 +55,7 @@ export type CrashLog = SortedOutput & Pick<ServiceLog, "exit"> & {
  * is empty if it cannot be read. Never rejects.
  */
 export async function readServiceLog(
-  { task, unit }: Pick<ChangedService, "task" | "unit">,
+  { task, unit }: { readonly task: LogTask; readonly unit: string },
   { sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number },
 ): Promise<ServiceLog> {
   const { pipeline: { host }, redactor, stopping: signal } = task;
@@ -72,7 +76,7 @@ export async function readServiceLog(
 
 /** The last lines of a log, redacted and cut. */
 export function toServiceOutput(
-  { redactor }: ChangedService["task"],
+  { redactor }: LogTask,
   source: string,
   messages: readonly string[],
 ): ServiceOutput {
@@ -111,6 +115,5 @@ function parseEntries(output: string): Entry[] {
 function describeExit({ EXIT_CODE: kind, EXIT_STATUS: status }: Entry): string {
   const code = Number(status);
   if (kind === "exited") return endText({ type: "exited", code });
-  const name = SIGNALS[code - 1];
-  return endText({ type: "signaled", signal: name ? `SIG${name}` : String(code) });
+  return endText({ type: "signaled", signal: nameSignal(code) });
 }

@@ -161,6 +161,8 @@ export class ChangeSteps {
   #step: ChangeStep = "repair";
   /** The Unix time at which the restarts began. */
   #restartedAtMs = 0;
+  /** The part of a grouping unit whose crash has failed the change. */
+  #crashedPart: string | undefined;
   /** On a first installation: whether the change has overwritten an existing file. */
   #hasReplaced = false;
 
@@ -435,7 +437,8 @@ export class ChangeSteps {
         const part = findCrashedPart(service, now);
         const message = part
           ? `afterwards ${part.name} of ${unit} crashed`
-          : `afterwards ${unit} crashed, and systemd had to restart it`;
+          : `afterwards ${now.worstPart ?? unit} crashed, and systemd had to restart it`;
+        this.#crashedPart = now.worstPart;
         throw StepError.with(message, { check: check.name });
       }
       states.set(service, now);
@@ -509,7 +512,9 @@ export class ChangeSteps {
       const { text, errorLine } = sort(quoted);
       return { validateOutput: text, errorLine };
     }
-    const log = service && !service.project ? await readServiceLog(service, period) : projectLog;
+    const log = service && !service.project
+      ? await readServiceLog({ task, unit: this.#crashedPart ?? service.unit }, period)
+      : projectLog;
     const written = step === "verify" ? log?.output : quoted;
     if (written) {
       const { text, errorLine } = sort(written);

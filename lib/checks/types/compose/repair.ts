@@ -3,6 +3,8 @@
  * takes the same steps when managed files change.
  * @module
  */
+import { toContainerWorkload } from "../../probes/workloads/docker.ts";
+import { isRetiring } from "../../repairs/compose/start_first.ts";
 import { literalPath } from "../../../base/paths.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import type { FieldValues } from "../../check_type.ts";
@@ -53,6 +55,13 @@ export const COMPOSE_REPAIR: RepairTraits = {
       allowsRestarts: false,
       project,
     };
+  },
+  listWorkloads(seen) {
+    const { project } = seen as SeenProject;
+    return project.config &&
+      project.services.flatMap(({ run, containers }) => run ? [] : containers)
+        .filter((each) => each.status !== "created" && !isRetiring(each))
+        .map((each) => toContainerWorkload(each));
   },
   listOwnFiles(fields) {
     const spec = readSpec(fields);

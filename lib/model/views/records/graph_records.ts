@@ -66,19 +66,20 @@ export interface GraphMarkRecord {
   readonly node: string;
   /**
    * `failure`: the outcome of the check was `fail` or `error`. `deploy`, `rollback`: the checks of a schedule have
-   * changed on the member, or a deploy has repaired one. `reboot`: the daemon has started in a new boot.
+   * changed on the member, or a deploy has repaired one. `reboot`: the daemon has started in a new boot. `crash`: a service
+   * or a container that a check names has crashed.
    */
-  readonly kind: "failure" | "deploy" | "rollback" | "reboot";
-  /** In Unix time. Only a failure has a duration. */
+  readonly kind: "failure" | "deploy" | "rollback" | "reboot" | "crash";
+  /** In Unix time. Only a failure and a crash loop have a duration. */
   readonly from_ms: Integer;
   readonly to_ms: Integer;
   /** True for a failure that has not ended. */
   readonly ongoing?: true;
   /** Absent for a reboot. */
   readonly schedule?: string;
-  /** Only for a failure. */
+  /** Only for a failure or a crash. */
   readonly check?: string;
-  /** The number of separate failures between the two times, if the member has had to join them. */
+  /** The number of separate failures between the two times, if the member has had to join them, or of the crashes of a loop. */
   readonly count?: Integer;
 }
 

@@ -6,7 +6,7 @@ import { DOWN } from "../view/labels.ts";
 
 /** `1 node`, `2 nodes`. */
 export function plural(count: number, noun: string): string {
-  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
+  return count === 1 ? `1 ${noun}` : `${count} ${noun}${noun.endsWith("sh") ? "es" : "s"}`;
 }
 
 /** `plural` for prose: `5,000 members`. `Intl.NumberFormat` takes longer to create than most commands take. */

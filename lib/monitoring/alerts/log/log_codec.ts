@@ -128,6 +128,8 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
     ends: optional(list(END, ENDS_MAX)),
     // Release 0.7.0 refuses a log with an unknown kind in `alerts`, and ignores this field.
     further: optional(list(ALERT)),
+    // Release 0.14.0 refuses this kind in both lists, and ignores this field.
+    crashes: trailing(list(ALERT)),
   }),
   {
     write({ seen, alerts, ends }: NotificationLog) {
@@ -142,19 +144,20 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
         const more = (isOwed(rest.delivery) && rest.reason.slice(reason.length)) || undefined;
         return { ...rest, reason, more, set: members && indexes.get(members) };
       };
-      const { known = [], further } = Object.groupBy(
+      const { known = [], further, crash: crashes } = Object.groupBy(
         all.map((each) => ({ ...each, incidents: mapValues(each.incidents, pack) })),
-        ({ subject }) => isLateKind(subject.kind) ? "further" : "known",
+        ({ subject: { kind } }) => kind === "crash" ? kind : isLateKind(kind) ? "further" : "known",
       );
       return {
         seen: Array.from(seen, ([writer, counter]) => ({ writer, counter })),
         alerts: known,
         further,
+        crashes,
         sets: indexes.size > 0 ? packed : undefined,
         ends: ends && Array.from(ends, ([id, untilMs]) => ({ id, untilMs })),
       };
     },
-    read({ seen, alerts, sets: packed, ends, further = [] }): NotificationLog {
+    read({ seen, alerts, sets: packed, ends, further = [], crashes = [] }): NotificationLog {
       const sets = packed ? unpackSets(packed) : [];
       const unpack = ({ set, more = "", ...head }: PackedRecord): IncidentRecord => {
         // An older stored log lacks `hasLines` and `isFlapping`.
@@ -170,7 +173,7 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
       };
       return {
         seen: new Map(seen.map(({ writer, counter }) => [writer, counter])),
-        alerts: new Map([...alerts, ...further].map((each) => [
+        alerts: new Map([...alerts, ...further, ...crashes].map((each) => [
           alertKey(each.subject),
           { ...each, incidents: mapValues(each.incidents, unpack) },
         ])),

@@ -144,6 +144,10 @@ const MEMBER_MARKS = row({
     }),
     MARK_KINDS.length * MARKS_MAX,
   ),
+  /** The latest crash events on the member. */
+  crashes: trailing(
+    list(row({ ...CHECK, fromAgeMs: AGE, toAgeMs: AGE, count: count() }), MARKS_MAX),
+  ),
 });
 
 /** Reads the marks of the graphs of a check on a member. */
@@ -174,6 +178,8 @@ export interface ServedValues {
   readonly archive: Pick<ValueArchive, "isStored" | "listSamples">;
   /** The checks that may have graphs on this member, in their order. */
   readonly listChecks: () => readonly GraphedCheck[];
+  /** The crash events of the history, in the order of their last crashes, with the ages of their times. */
+  readonly listCrashes?: () => NonNullable<MemberMarks["crashes"]>;
   /** Returns the function that explains the values of a check; undefined if it may have no graphs. */
   readonly findMeanings: (
     check: GraphedCheck,
@@ -183,7 +189,7 @@ export interface ServedValues {
 /** Answers other members. */
 export function serveValues(
   calls: PeerCalls,
-  { store, archive, listChecks, findMeanings }: ServedValues,
+  { store, archive, listChecks, listCrashes, findMeanings }: ServedValues,
 ): void {
   const findStartMs = ({ spanMs = DAY_MS }: GraphSpan) => store.clock.findStartMs(spanMs);
   const read = (request: GraphedCheckSpan) => {
@@ -234,8 +240,12 @@ export function serveValues(
     const marks = findMeanings(request) ? store.listMarks(request, startMs) : [];
     const findAge = (timeMs: number) =>
       Math.max(0, Math.floor(nowMs - store.clock.correct(Math.max(startMs, timeMs))));
+    const { spanMs = DAY_MS } = request;
+    const crashes = listCrashes?.().filter(({ toAgeMs }) => toAgeMs <= spanMs).slice(-MARKS_MAX)
+      .map((crash) => ({ ...crash, fromAgeMs: Math.min(spanMs, crash.fromAgeMs) }));
     return {
       isStored: archive.isStored,
+      crashes,
       marks: marks.map(({ fromMs, toMs, ...mark }) => (
         { ...mark, fromAgeMs: findAge(fromMs), toAgeMs: findAge(toMs) }
       )),

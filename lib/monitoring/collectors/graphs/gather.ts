@@ -150,7 +150,9 @@ export async function gatherMemberGraphs(
     total,
     nodes: join(({ nodes }) => nodes),
     // Each part has the marks of the member.
-    marks: parts.flatMap(({ marks }, index) => marks.filter(({ check }) => check || index === 0)),
+    marks: parts.flatMap(({ marks }, index) =>
+      marks.filter(({ kind }) => kind === "failure" || index === 0)
+    ),
     left_out: 0,
     no_values: nameIf(result.ok && total === 0),
     full: join(({ full }) => full),
@@ -189,7 +191,14 @@ async function readMarks(
     ...mark.count && { count: mark.count },
     ...mark.kind === "failure" ? { schedule, check } : { schedule: mark.schedule },
   }));
-  return { node, isAnswered: true, isStored: result.response.isStored, marks };
+  const crashes = (result.response.crashes ?? []).map((
+    { fromAgeMs, toAgeMs, count, ...named },
+  ) => ({
+    ...{ node, kind: "crash" as const, from_ms: atMs - fromAgeMs, to_ms: atMs - toAgeMs, ...named },
+    ...count > 1 && { count },
+  }));
+  const { isStored } = result.response;
+  return { node, isAnswered: true, isStored, marks: [...marks, ...crashes] };
 }
 
 async function gatherMargins(

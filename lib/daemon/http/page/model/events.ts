@@ -79,7 +79,14 @@ export interface EventRow {
 export function eventRows(events: readonly HistoryEventRecord[]): EventRow[] {
   const groups = groupEvents(events, (event) => {
     const { node, at, schedule, check, reason, action, name, batch } = event;
-    const what = [eventLabel(event), schedule, check, reason, action?.output, name ?? batch];
+    const what = [
+      eventLabel(event),
+      schedule,
+      check,
+      reason,
+      action?.output ?? event.log,
+      name ?? batch,
+    ];
     return { node, shown: [at.slice(0, 19), what] };
   });
   return groups.map((same) => ({ first: same[0], nodes: same.map(({ node }) => node) })).reverse();

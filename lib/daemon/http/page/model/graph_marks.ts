@@ -36,6 +36,7 @@ export const MARK_LABELS: Readonly<Record<ShownMark["kind"], string>> = {
   deploy: "deploy",
   rollback: "rollback",
   reboot: "reboot",
+  crash: "crash",
 };
 
 /**
@@ -118,7 +119,7 @@ export function describeMarks(marks: readonly [ShownMark, ...ShownMark[]], nowMs
   const noun = kind === "other" ? "failure" : kind;
   const detail = noun === "reboot"
     ? `of ${list("node")}`
-    : `of ${noun === "failure" ? list("check") : schedule} on ${list("node")}`;
+    : `of ${noun === "failure" || noun === "crash" ? list("check") : schedule} on ${list("node")}`;
   if (countOccurrences(all) > 1) return describeOccurrences(all, { noun, detail, nowMs });
   const subject = noun === "failure"
     ? `${check} failing on ${list("node")}`

@@ -231,6 +231,12 @@ export function Event(
               <Output text={action.output} />
             </details>
           ))}
+        {event.log && (
+          <details>
+            <summary>Last lines</summary>
+            <Output text={event.log} />
+          </details>
+        )}
         {isDone && !hidesCause && event.reason && (
           <p class="muted">Before: {shortReasonText(event)}</p>
         )}

@@ -23,6 +23,7 @@ const FAILURE_COLORS = { band: "#e03e4526", narrow: "#e03e4570", edge: "#e03e45"
 const FAILURE_NARROW_PX = 8;
 /** Events are grey, so that they are not taken for the line of a member. */
 const EVENT_STYLES = {
+  crash: { width: 2, dashes: [8, 2] },
   reboot: { width: 1.5, dashes: [] },
   rollback: { width: 1.5, dashes: [1.5, 3] },
   deploy: { width: 1, dashes: [5, 4] },
@@ -173,7 +174,7 @@ function drawFailures(plot: UPlot, marks: readonly ShownMark[]): void {
   ctx.restore();
 }
 
-/** A vertical line for each reboot, rollback and deploy. They get labels in this order, while there is room. */
+/** A vertical line for each crash, reboot, rollback and deploy. They get labels in this order, while there is room. */
 function drawEvents(plot: UPlot, marks: readonly ShownMark[], color: string): void {
   const { ctx, bbox: { top, height } } = plot;
   const labelled: AxisRange[] = [];

@@ -44,7 +44,8 @@ function isAbout(check: Check, { kind, name, aliases = [], compose }: Workload):
     (project.name ?? compose.project) === compose.project;
 }
 
-function allowsRestarts(check: Check, { compose }: Workload): boolean {
+/** Whether a check of a service or a project says that its workload exits by design. */
+export function allowsRestarts(check: Check, { compose }: Workload): boolean {
   const { allowsRestarts, project } = findServiceTraits(check)!;
   return project ? project.restarting.includes(compose!.service) : allowsRestarts;
 }

@@ -11,6 +11,7 @@ import type { Schedule } from "../../../schedules/catalog.ts";
 import { digestVersion } from "../../../schedules/version_digest.ts";
 import type { Deployment } from "../../record.ts";
 import type { DeploymentHost } from "../host.ts";
+import type { WatchedPeriods } from "./periods.ts";
 import { WATCH_RECORD, WATCH_RECORDS, type WatchRecord } from "./record.ts";
 import { Watch } from "./watch.ts";
 
@@ -24,6 +25,7 @@ export interface WatchesParts {
   isRegular(schedule: string, check: string): boolean;
   /** Whether a client or the members may still judge a deployment. */
   isDeploying(): boolean;
+  readonly periods: Pick<WatchedPeriods, "note">;
 }
 
 /** The watches of one member. */
@@ -42,7 +44,9 @@ export class Watches {
     this.#records = host.records(WATCH_RECORDS);
     for (const [name, bytes] of this.#records.list()) {
       const record = tryDecode(WATCH_RECORD, bytes);
-      if (record !== undefined) this.#watches.set(name, record);
+      if (record === undefined) continue;
+      this.#watches.set(name, record);
+      parts.periods.note(name, record);
     }
     host.store.onChange(() => this.#startPolling());
     this.#startPolling();
@@ -135,9 +139,11 @@ export class Watches {
       listRepaired: () => this.#parts.listRepaired(name),
       isRegular: (check) => this.#parts.isRegular(name, check),
       // A reboot resets what the supervisors count, so the write need not survive a loss of power.
-      store: async (now) =>
-        this.#watches.get(name) === watch &&
-        await this.#records.put(name, encodeMessage(WATCH_RECORD, now), { lazy: true }),
+      store: async (now) => {
+        this.#parts.periods.note(name, now);
+        if (this.#watches.get(name) !== watch) return;
+        await this.#records.put(name, encodeMessage(WATCH_RECORD, now), { lazy: true });
+      },
     });
     this.#watches.set(name, watch);
     return watch;
