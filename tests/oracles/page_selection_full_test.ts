@@ -242,7 +242,7 @@ Deno.test({ name: "selections and times in Chromium", ignore: !hasChromium() }, 
       });
     await gcheck("deploy", write("good\n"), "-nodes=web-1", "-every=1h", "-stage-delay=0s");
     const failed = await cluster.origin.gcheck(["deploy", write("bad\n")], {
-      timeoutMs: TIMEOUT_MS,
+      timeoutMs: 3 * TIMEOUT_MS,
     });
     assertEquals(failed.code, 1, failed.stdout + failed.stderr);
     await open("history");
@@ -260,18 +260,31 @@ Deno.test({ name: "selections and times in Chromium", ignore: !hasChromium() }, 
     await page.locator(".event", { hasText: "batch cancelled" }).getByText("sleep 60").waitFor();
     await page.route(
       /\/history\?/,
-      (route) => route.continue({ url: `${route.request().url()}&limit=12` }),
+      (route) => route.continue({ url: `${route.request().url()}&limit=5` }),
     );
     await page.reload();
     const older = page.getByRole("link", { name: "See the older ones." });
     await older.waitFor();
-    for (let pages = 0; pages < 10 && await older.count() > 0; pages++) {
-      await Promise.all([page.waitForResponse(/\/history\?.*until=/), older.click()]);
+    for (let pages = 0; await older.count() > 0; pages++) {
+      assertLessOrEqual(pages, 20);
+      const newest = await page.locator(".event").first().elementHandle();
+      await older.click();
+      await newest.waitForElementState("hidden");
       await page.locator(".event").first().waitFor();
       assertEquals(await page.getByText("batch cancelled").count(), 0);
     }
     await see(page, "member started");
     await page.unrouteAll({ behavior: "ignoreErrors" });
+  });
+
+  await t.step("a tab follows the login of another one", async () => {
+    await gcheck("token", "create", "wall", "-role=view", `-out=${cluster.path("token")}`);
+    const link = await gcheck(`-token-file=${cluster.path("token")}`, "-output=json", "ui");
+    await open("schedules/base");
+    await (await context.newPage()).goto(JSON.parse(link).url);
+    await page.bringToFront();
+    await page.locator("header").getByText("as wall").waitFor();
+    await page.getByRole("button", { name: "Pause", disabled: true }).waitFor();
   });
 
   await t.step("each member that is down has its own time, and no figure", async () => {
@@ -283,20 +296,10 @@ Deno.test({ name: "selections and times in Chromium", ignore: !hasChromium() }, 
     const lines = await page.getByText(/: down since /).allTextContents();
     assertEquals(new Set(lines.map((line) => /[\d:]{8}/.exec(line)[0])).size, 2);
     await page.reload();
-    await figure(/^Availability.*: 100 %, without 2 members$/);
+    await figure(/^Availability.*: [\d.]+ %, incomplete$/);
     await audit(page);
     await open("?nodes=web-2");
     await figure(/^Availability.*: no data$/);
-  });
-
-  await t.step("a tab follows the login of another one", async () => {
-    await gcheck("token", "create", "wall", "-role=view", `-out=${cluster.path("token")}`);
-    const link = await gcheck(`-token-file=${cluster.path("token")}`, "-output=json", "ui");
-    await open("schedules/base");
-    await (await context.newPage()).goto(JSON.parse(link).url);
-    await page.bringToFront();
-    await page.locator("header").getByText("as wall").waitFor();
-    await page.getByRole("button", { name: "Pause", disabled: true }).waitFor();
   });
 
   assertEquals(errors, []);

@@ -17,7 +17,7 @@ import {
   trimSteps,
 } from "../model/bars.ts";
 import { TONES } from "../model/tones.ts";
-import { clockText, counted, listText, percentText, stepText } from "../model/words.ts";
+import { clockText, listText, percentText, stepText } from "../model/words.ts";
 import { rangeOf } from "./history.tsx";
 
 /** Reading the availability queries every member, so it is done at most this often. */
@@ -64,7 +64,7 @@ export function Bar(
   const row = check === undefined ? whole : whole?.checks?.find((each) => each.check === check);
   if (data === undefined || row === undefined) return <div class="past" />;
   const applied = members.filter(({ schedules }) => schedules.includes(schedule));
-  const missing = applied.filter(({ node }) => data.unanswered.includes(node)).length;
+  const isIncomplete = applied.some(({ node }) => data.unanswered.includes(node));
   const isKnown = hasResults(row.bar);
   const figure = isKnown ? percentText(row.availability!) : "no data";
   const all = listSteps(data, row.bar, { members: applied.length, nowMs });
@@ -74,13 +74,9 @@ export function Bar(
   // A warning counts as available, which an orange bar beside "100 %" does not say by itself.
   const hasWarnings = steps.some(({ parts }) => parts.some(({ tone }) => tone === "warning"));
   // The figure lacks the failures of a member that is down, and so may rise when that member dies.
-  const caption = missing > 0
-    ? `without ${counted(missing, "member")}`
-    : hasWarnings
-    ? "with warnings"
-    : "available";
+  const caption = isIncomplete ? "incomplete" : hasWarnings ? "with warnings" : "available";
   const label = `Availability in the last ${data.period}: ${figure}` +
-    (isKnown && missing > 0 ? `, ${caption}` : "");
+    (isKnown && isIncomplete ? `, ${caption}` : "");
   return (
     <div class="past" role="img" aria-label={label}>
       <div class="steps">
