@@ -2,12 +2,14 @@
  * Everyday commands over `ssh://` with a round-trip time of 40 ms, beside the same commands on the member.
  * @module
  */
+import { assertEquals } from "@std/assert";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { startCluster } from "../support/cluster.ts";
 import { freePort } from "../support/free_port.ts";
 import { mustRun } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
 import { missingForSshd, SshServer } from "../support/ssh_server.ts";
+import { TerminalSession } from "../support/terminal.ts";
 import type { Section } from "./figure.ts";
 import { writeSmallFleet } from "./small_fleet.ts";
 import { timeInTurn } from "./timing.ts";
@@ -42,6 +44,15 @@ export function remote(rounds: number): Section {
           tell({ what, value: farMs!, unit: "ms", floor });
         }
       }
+      const typed = (variables: Record<string, string>) => async () => {
+        const line = ssh.gcheck(["-server=ssh://far", "status"], variables);
+        await using session = new TerminalSession(line);
+        assertEquals((await session.ended()).code, 0);
+      };
+      await typed(ssh.sharing)();
+      const [sharedMs, newMs] = await timeInTurn([typed(ssh.sharing), typed({})], rounds);
+      const floor = { what: "with a new login", value: newMs! };
+      tell({ what: "a second status on a terminal", value: sharedMs!, unit: "ms", floor });
     },
   };
 }

@@ -143,7 +143,8 @@ Deno.test(`the quick start ends with a deployed role${missing ? ` (needs ${missi
       await get("api/v1/session", `--json '${JSON.stringify({ code })}'`);
       assertMatch(await get("api/v1/members"), /db-1[^]*web-1[^]*web-2/);
       await session.type(CONTROL_C);
-      await eventually(() => laptop.sh("! pgrep -x ssh"));
+      // Only the shared connection stays.
+      await eventually(() => laptop.sh("! pgrep -f '__ssh-rela[y]'"));
     });
 
     await test.step("the role is deployed, and the bad change is rolled back", async () => {

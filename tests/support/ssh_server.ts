@@ -4,7 +4,7 @@
  */
 import { quoteWord } from "../../lib/base/quote.ts";
 import { freePort } from "./free_port.ts";
-import { type CommandLine, mustRun, TestProcess } from "./process.ts";
+import { type CommandLine, mustRun, runCommand, TestProcess } from "./process.ts";
 import { commandOf, elsewhere } from "./programs.ts";
 
 const SSHD = "/usr/sbin/sshd";
@@ -99,11 +99,30 @@ export class SshServer implements AsyncDisposable {
     Deno.writeTextFileSync(`${folder}/ssh_config`, text, { append: true });
   }
 
-  /** The command line of `gcheck` on the laptop. */
+  /** The command line of `gcheck` on the laptop. It shares no connection unasked, unless `variables` clear `CI`. */
   gcheck(args: readonly string[], variables: Readonly<Record<string, string>> = {}): CommandLine {
     const line = commandOf("gcheck", args);
     const PATH = `${this.folder}/laptop:${Deno.env.get("PATH")}`;
-    return { ...line, environment: { ...line.environment, PATH, ...variables } };
+    return { ...line, environment: { ...line.environment, PATH, CI: "1", ...variables } };
+  }
+
+  /** The variables with which `gcheck` shares connections on a terminal. The sockets are in the folder. */
+  get sharing(): Record<string, string> {
+    return { CI: "", HOME: this.folder, XDG_RUNTIME_DIR: this.folder, SSH_AUTH_SOCK: "" };
+  }
+
+  /** The sockets of those connections. */
+  listMasters(): string[] {
+    const folder = `${this.folder}/gcheck-0`;
+    Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
+    return Array.from(Deno.readDirSync(folder), ({ name }) => `${folder}/${name}`);
+  }
+
+  /** Ends those connections. */
+  async endMasters(): Promise<void> {
+    for (const path of this.listMasters()) {
+      await runCommand({ program: "ssh", args: ["-S", path, "-O", "exit", "any"] });
+    }
   }
 
   /** The process ids of all runs of the laptop's `ssh`, the newest last. */
@@ -112,6 +131,7 @@ export class SshServer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.endMasters();
     await this.#sshd[Symbol.asyncDispose]();
   }
 }

@@ -6,8 +6,10 @@ import type { ByteStream } from "./runtime.ts";
 
 /** How `ssh` is run. */
 export interface SshRunOptions {
-  /** Whether it may use or open a shared connection (`ControlMaster`), if the user's configuration has them. */
-  readonly mayShare: boolean;
+  /** Whether it may use a shared connection (`ControlMaster`) that exists. If not, it replaces that of `gcheck`. */
+  readonly mayReuse: boolean;
+  /** Called before any output if it uses such a connection. */
+  readonly onReuse: () => void;
   /** Gets its stderr, as it arrives. */
   readonly onMessage: (text: string) => void;
 }

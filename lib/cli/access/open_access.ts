@@ -90,7 +90,8 @@ async function openDaemon(
   const client = new SshClient({
     ...shared,
     destination: server.ssh,
-    startSsh: (args, options) => startSsh(args, environment, options),
+    startSsh: (args, options) =>
+      startSsh(args, environment, { ...options, isTerminal: interactive && mayAsk }),
     output: mayAsk ? { print: printError, isTerminal: interactive } : undefined,
     loginTimeoutMs: interactive && !isTimeoutGiven ? TYPED_LOGIN_MS : settings.timeoutMs,
     mayAsk,

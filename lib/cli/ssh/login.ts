@@ -12,11 +12,42 @@ import { OLDEST_PEER } from "../../base/features.ts";
 /** The exit codes of the shell if it finds no `ssh`, and of `ssh` for its own errors. */
 const [NOT_FOUND, SSH_FAILED] = [127, 255];
 const QUOTED_MAX_LENGTH = 300;
+const LINE_FEED = 0x0a;
 
-/** Waits until the streams of `ssh` carry a tunnel. Rejects with `UnreachableError`, which names `host`. */
-export async function awaitRelay(ssh: SshProcess, host: string): Promise<void> {
-  const { status, detail } = await readStatus(ssh.stream);
-  if (status === "ready") return;
+/**
+ * The stream of a tunnel whose relay may not run yet. `ssh` holds what is written until then. `ready` is as from
+ * `awaitRelay`. If it rejects, the stream ends.
+ */
+export function openRelayStream({ stream }: SshProcess, ready: Promise<Uint8Array>): ByteStream {
+  let unread: Uint8Array | undefined;
+  const first = ready.catch(() => undefined);
+  return {
+    remote: stream.remote,
+    async read(buffer) {
+      unread ??= await first;
+      if (unread === undefined) return undefined;
+      if (unread.length === 0) return await stream.read(buffer);
+      const part = unread.subarray(0, buffer.length);
+      buffer.set(part);
+      unread = unread.subarray(part.length);
+      return part.length;
+    },
+    write(bytes) {
+      const writing = stream.write(bytes);
+      // If `ssh` has ended, its output says why. If it was replaced, its successor has the bytes.
+      return unread === undefined ? writing.catch(() => {}) : writing;
+    },
+    close: () => stream.close(),
+  };
+}
+
+/**
+ * Waits until the streams of `ssh` carry a tunnel, and resolves with those of its bytes that have been read. Rejects
+ * with `UnreachableError`, which names `host`.
+ */
+export async function awaitRelay(ssh: SshProcess, host: string): Promise<Uint8Array> {
+  const { status, detail, rest } = await readStatus(ssh.stream);
+  if (status === "ready") return rest!;
   const ending = await ssh.ending;
   const fail = (reason: UnreachableReason, problem: string, advice: string) =>
     new UnreachableError(problem, { reason, advice });
@@ -95,28 +126,32 @@ function explainEnding(
   });
 }
 
-/** Reads to the end of the status line. Without one, `detail` is the last line of the greeting. */
-async function readStatus(stream: ByteStream): Promise<{ status?: string; detail: string }> {
+/** Reads the status line, and the `rest` that came with it. Without one, `detail` is the last line of the greeting. */
+async function readStatus(
+  stream: ByteStream,
+): Promise<{ status?: string; detail: string; rest?: Uint8Array }> {
   const buffer = new Uint8Array(RELAY_MESSAGE_MAX_BYTES);
   const decoder = new TextDecoder();
   let line = "";
   let last = "";
   while (true) {
-    // The relay sends nothing after its status line until it is asked, so no read goes past that line.
     const count = await stream.read(buffer).catch((error) => {
       if (!(error instanceof StreamError)) throw error;
       return undefined;
     });
     if (count === undefined) return { detail: line || last };
-    const lines = (line + decoder.decode(buffer.subarray(0, count), { stream: true })).split("\n");
-    line = lines.pop()!.slice(-RELAY_MESSAGE_MAX_BYTES);
-    const found = lines.find((each) => each.includes(STATUS_MARK));
-    if (found !== undefined) {
-      const text = found.slice(found.indexOf(STATUS_MARK) + STATUS_MARK.length);
-      const [, status, detail] = /^(\S*) ?(.*)/s.exec(text)!;
-      return { status: status!, detail: detail! };
+    let rest = buffer.subarray(0, count);
+    for (let end = rest.indexOf(LINE_FEED); end >= 0; end = rest.indexOf(LINE_FEED)) {
+      const whole = line + decoder.decode(rest.subarray(0, end));
+      [line, rest] = ["", rest.subarray(end + 1)];
+      if (whole.includes(STATUS_MARK)) {
+        const text = whole.slice(whole.indexOf(STATUS_MARK) + STATUS_MARK.length);
+        const [, status, detail] = /^(\S*) ?(.*)/s.exec(text)!;
+        return { status: status!, detail: detail!, rest };
+      }
+      if (whole.trim() !== "") last = whole;
     }
-    last = lines.findLast((each) => each.trim() !== "") ?? last;
+    line = (line + decoder.decode(rest, { stream: true })).slice(-RELAY_MESSAGE_MAX_BYTES);
   }
 }
 

@@ -42,6 +42,8 @@ export function makeRemoteCommand(mode: RelayMode): string {
   const report = (status: RelayStatus) => `echo ${STATUS_MARK}${status}`;
   const relay = `"$gcheck" __ssh-relay ${mode} "$GOSSIPCHECK_SERVER"`;
   const script = [
+    // It shows at once that the connection works.
+    "echo;",
     "PATH=$PATH:/usr/local/bin:$HOME/.local/bin;",
     `gcheck=$(command -v gcheck) || exec ${report("missing")};`,
     `${relay};`,

@@ -18,7 +18,7 @@ import type { OnQueued } from "../../daemon/api/client_connection.ts";
 import type { Reply } from "../../daemon/api/protocol.ts";
 import { formatSshDestination, listSshArguments, type SshDestination } from "./destination.ts";
 import { watchTunnel } from "./keep_alive.ts";
-import { awaitRelay, makeRelayError } from "./login.ts";
+import { awaitRelay, makeRelayError, openRelayStream } from "./login.ts";
 import { LoginMessages, type LoginOutput } from "./login_messages.ts";
 import {
   makeRemoteCommand,
@@ -28,6 +28,7 @@ import {
   sendRelayMessage,
 } from "./relay_protocol.ts";
 import { ResumableRequest } from "./resumption.ts";
+import { startWatchedSsh } from "./silent_master.ts";
 import { Tunnel } from "./tunnel.ts";
 
 /** No terminal, no agent, X11 or Kerberos ticket, no forwarded port, and no command of the configuration. */
@@ -61,7 +62,10 @@ export interface SshClientOptions extends
 /** One run of `ssh`. */
 interface Login {
   readonly ssh: SshProcess;
-  readonly tunnel: Promise<Tunnel>;
+  /** It takes writes at once, which spares a round trip. */
+  readonly tunnel: Tunnel;
+  /** Resolves when the relay runs. Rejects with `UnreachableError`. */
+  readonly ready: Promise<unknown>;
   /** Drops the messages that were not shown yet. */
   readonly discardMessages: () => void;
 }
@@ -78,14 +82,15 @@ export class SshClient {
   #backoffMs = BACKOFF_MIN_MS;
   #lostTunnels = 0;
   /** After a silence, a shared connection may be the silent one. */
-  #mayShare = true;
+  #mayReuse = true;
 
   constructor(options: SshClientOptions) {
     const { destination, startSsh: _, output, ...shared } = options;
     this.#options = options;
     this.#messages = output && new LoginMessages(output, options.timers);
     const name = formatSshDestination(destination);
-    this.#client = new Client({ ...shared, route: { name, connect: () => this.openChannel() } });
+    const connect = (greeting?: Uint8Array) => this.openChannel(undefined, greeting);
+    this.#client = new Client({ ...shared, route: { name, connect } });
   }
 
   /**
@@ -96,7 +101,11 @@ export class SshClient {
     source: RequestSource,
     options: { signal: AbortSignal; onQueued?: OnQueued },
   ): AsyncGenerator<Reply> {
-    if (!this.#hasLoggedIn) await this.#awaitLogin(options);
+    if (!this.#hasLoggedIn) {
+      options.signal.throwIfAborted();
+      this.#client.dialAhead();
+      await this.#awaitLogin(options);
+    }
     const request = new ResumableRequest(source);
     const send = (each: RequestSource) => this.#client.request(each, options);
     for (let resumptions = 0;; resumptions++) {
@@ -130,13 +139,19 @@ export class SshClient {
     if (this.#login) this.#end(this.#login);
   }
 
-  /** Connects to an address as the member sees it, or to its daemon. Rejects with `UnreachableError`. */
-  async openChannel(address?: Address): Promise<ByteStream> {
+  /**
+   * Connects to an address as the member sees it, or to its daemon, and sends the `greeting` there. Rejects with
+   * `UnreachableError`.
+   */
+  async openChannel(address?: Address, greeting?: Uint8Array): Promise<ByteStream> {
     const { destination } = this.#options;
     const login = this.#logIn();
-    const channel = (await login.tunnel).open();
-    const answer = await sendRelayMessage(channel, RELAY_REQUEST, { address })
-      .then(() => receiveRelayMessage(channel, RELAY_ANSWER))
+    const channel = login.tunnel.open();
+    // If a write fails, the answer or its absence says why.
+    await sendRelayMessage(channel, RELAY_REQUEST, { address })
+      .then(() => greeting && channel.write(greeting)).catch(() => {});
+    await login.ready;
+    const answer = await receiveRelayMessage(channel, RELAY_ANSWER)
       .catch((cause) => {
         if (!(cause instanceof GossipcheckError)) throw cause;
         this.#end(login);
@@ -163,7 +178,7 @@ export class SshClient {
       signal.throwIfAborted();
       onQueued?.(true);
       try {
-        await untilAborted(this.#logIn().tunnel.then(() => {}), signal);
+        await untilAborted(this.#logIn().ready.then(() => {}), signal);
         return onQueued?.(false);
       } catch (error) {
         const mayPass = error instanceof UnreachableError && error.reason !== "unauthorised";
@@ -177,20 +192,21 @@ export class SshClient {
   #logIn(): Login {
     if (this.#login) return this.#login;
     if (this.#failure) throw copyError(this.#failure);
-    const { destination, startSsh, token, mayAsk } = this.#options;
+    const { destination, startSsh, token, mayAsk, timers } = this.#options;
     const messages = this.#messages?.begin();
-    const ssh = startSsh([
+    const args = [
       ...SSH_OPTIONS,
       ...mayAsk ? [] : ["-o", "BatchMode=yes"],
       ...listSshArguments(destination),
       makeRemoteCommand(token === undefined ? "login" : "token"),
-    ], { mayShare: this.#mayShare, onMessage: (text) => messages?.add(text) });
-    const login = {
-      ssh,
-      tunnel: this.#openTunnel(ssh),
-      discardMessages: () => messages?.discard(),
-    };
-    login.tunnel.then(() => messages?.end(false), (error) => {
+    ];
+    const ssh = startWatchedSsh(
+      (options) => startSsh(args, options),
+      { mayReuse: this.#mayReuse, onMessage: (text) => messages?.add(text) },
+      timers,
+    );
+    const login = { ssh, ...this.#openTunnel(ssh), discardMessages: () => messages?.discard() };
+    login.ready.then(() => messages?.end(false), (error) => {
       messages?.end(true);
       if (this.#login === login && error instanceof UnreachableError) this.#backOff(error);
       this.#end(login);
@@ -199,7 +215,28 @@ export class SshClient {
     return login;
   }
 
-  async #openTunnel(ssh: SshProcess): Promise<Tunnel> {
+  #openTunnel(ssh: SshProcess): Pick<Login, "tunnel" | "ready"> {
+    let isOpen = false;
+    const ready = this.#awaitRelay(ssh).then((unread) => {
+      isOpen = true;
+      watchTunnel(tunnel, this.#options.timers, () => {
+        this.#mayReuse = false;
+        tunnel.close();
+      });
+      return unread;
+    });
+    const tunnel: Tunnel = new Tunnel(openRelayStream(ssh, ready), {
+      onClose: () => {
+        if (!isOpen || this.#login?.ssh !== ssh) return;
+        this.#login = undefined;
+        this.#lostTunnels++;
+      },
+    });
+    return { tunnel, ready };
+  }
+
+  /** As `awaitRelay`, within the time of a login. */
+  async #awaitRelay(ssh: SshProcess): Promise<Uint8Array> {
     const { destination: { hostname }, timers, loginTimeoutMs } = this.#options;
     const late = Promise.withResolvers<never>();
     const cancel = timers.after(loginTimeoutMs, () => {
@@ -207,25 +244,14 @@ export class SshClient {
         formatDuration(loginTimeoutMs)
       }`;
       const advice = "try the same login with ssh alone, or give a longer -timeout";
-      this.#mayShare = false;
+      this.#mayReuse = false;
       late.reject(new UnreachableError(problem, { advice }));
     });
-    await Promise.race([awaitRelay(ssh, hostname), late.promise]).finally(cancel);
+    const unread = await Promise.race([awaitRelay(ssh, hostname), late.promise]).finally(cancel);
     ssh.onLoggedIn();
     this.#hasLoggedIn = true;
     this.#backoffMs = BACKOFF_MIN_MS;
-    const tunnel = new Tunnel(ssh.stream, {
-      onClose: () => {
-        if (this.#login?.ssh !== ssh) return;
-        this.#login = undefined;
-        this.#lostTunnels++;
-      },
-    });
-    watchTunnel(tunnel, timers, () => {
-      this.#mayShare = false;
-      tunnel.close();
-    });
-    return tunnel;
+    return unread;
   }
 
   #backOff(error: UnreachableError): void {

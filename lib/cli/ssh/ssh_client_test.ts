@@ -1,29 +1,33 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { PipeStream } from "../../base/deno/process/pipe_stream.ts";
 import { UnreachableError } from "../../base/errors.ts";
+import { encodeMessage } from "../../base/msgpack_codec.ts";
 import { encodeFrame } from "../../daemon/api/frames.ts";
-import { STATUS_MARK } from "./relay_protocol.ts";
+import { CLIENT_PROTOCOL_NAME } from "../../daemon/api/protocol.ts";
+import { RELAY_ANSWER, STATUS_MARK } from "./relay_protocol.ts";
 import { SshClient } from "./ssh_client.ts";
 
 /** A client whose runs of `ssh` print only what the test says. */
 function makeClient(options = {}) {
   const time = new VirtualTime();
   const runs = [];
-  const startSsh = (args, { mayShare, onMessage }) => {
+  const startSsh = (args, { mayReuse, onMessage, onReuse }) => {
     const output = new TransformStream();
     const writer = output.writable.getWriter();
     const ending = Promise.withResolvers();
     const run = {
-      ...{ args, mayShare, atMs: time.nowMs(), say: onMessage, isEnded: false },
+      ...{ args, mayReuse, atMs: time.nowMs(), say: onMessage, onReuse, isEnded: false, sent: [] },
       print: (bytes) => writer.write(bytes),
+      end: () => ending.resolve({ code: 143, errors: "" }),
       fail(errors) {
         onMessage(errors);
         writer.close();
         ending.resolve({ code: 255, errors });
       },
     };
-    const stream = new PipeStream(output.readable, new WritableStream(), () => {
+    const input = new WritableStream({ write: (bytes) => void run.sent.push(...bytes) });
+    const stream = new PipeStream(output.readable, input, () => {
       run.isEnded = true;
     });
     runs.push(run);
@@ -32,6 +36,7 @@ function makeClient(options = {}) {
   const client = new SshClient({
     ...{ timers: time, timeoutMs: 5_000, loginTimeoutMs: 120_000, mayAsk: true, startSsh },
     destination: { hostname: "web-1" },
+    random: { bytes: (count) => new Uint8Array(count) },
     ...options,
   });
   return { time, runs, client };
@@ -52,7 +57,7 @@ Deno.test("a connection that falls silent is replaced, and a slow one is not", a
   await time.pass(20_000);
   await lost;
   client.openChannel();
-  assertEquals(runs.map(({ isEnded, mayShare }) => [isEnded, mayShare]), [
+  assertEquals(runs.map(({ isEnded, mayReuse }) => [isEnded, mayReuse]), [
     [true, true],
     [false, false],
   ]);
@@ -60,7 +65,7 @@ Deno.test("a connection that falls silent is replaced, and a slow one is not", a
 
 Deno.test("a request that has not reached the daemon is repeated after a lost connection", async () => {
   for (const type of ["members", "check"]) {
-    const { time, runs, client } = makeClient({ random: { bytes: (n) => new Uint8Array(n) } });
+    const { time, runs, client } = makeClient();
     let hasEnded = false;
     client.request({ type }, { signal: new AbortController().signal }).next().catch(() => {
       hasEnded = true;
@@ -144,4 +149,48 @@ Deno.test("completion lets ssh ask nothing", () => {
     client.openChannel();
     assertEquals(runs[0].args.includes("BatchMode=yes"), !mayAsk);
   }
+});
+
+Deno.test("the hello is sent before the login, and an answer may come with the status line", async () => {
+  const { time, runs, client } = makeClient();
+  const { signal } = new AbortController();
+  const reply = client.request({ type: "members" }, { signal }).next();
+  await time.pass(1);
+  assertStringIncludes(String.fromCharCode(...runs[0].sent), CLIENT_PROTOCOL_NAME);
+  const opened = client.openChannel({ host: "127.0.0.1", port: 80 });
+  const answer = encodeFrame(encodeMessage(RELAY_ANSWER, { problem: "nothing listens" }));
+  const frame = encodeFrame(Uint8Array.of(2, 0, 0, 0, 1), answer);
+  await runs[0].print(Uint8Array.of(0x0a, ...READY, ...frame));
+  await assertRejects(() => opened, UnreachableError, "on web-1, nothing listens");
+  reply.catch(() => {});
+});
+
+Deno.test("a silent shared connection is replaced, and one with a slow member or a prompt is not", async () => {
+  for (const sign of ["none", "line", "message"]) {
+    const { time, runs, client } = makeClient();
+    const opened = client.openChannel();
+    runs[0].onReuse();
+    if (sign === "line") await runs[0].print(Uint8Array.of(0x0a));
+    if (sign === "message") runs[0].say("mux_client_request_session: session request failed\n");
+    await time.pass(3_000);
+    const expected = sign === "none" ? [[true, true], [false, false]] : [[false, true]];
+    assertEquals(runs.map(({ isEnded, mayReuse }) => [isEnded, mayReuse]), expected, sign);
+    assertEquals(runs.at(-1).sent, runs[0].sent);
+    const answer = encodeFrame(encodeMessage(RELAY_ANSWER, {}));
+    await runs.at(-1).print(READY);
+    await runs.at(-1).print(encodeFrame(Uint8Array.of(2, 0, 0, 0, 0), answer));
+    await opened;
+  }
+});
+
+Deno.test("a client that is closed during its login starts no other", async () => {
+  const { time, runs, client } = makeClient();
+  const { signal } = new AbortController();
+  const failed = assertRejects(() => client.request({ type: "members" }, { signal }).next());
+  await time.pass(1);
+  client.close();
+  runs[0].end();
+  await failed;
+  await time.pass(30_000);
+  assertEquals(runs.length, 1);
 });

@@ -82,6 +82,11 @@ export class Client {
     }
   }
 
+  /** Begins to open the connection that the next request takes. That request gets any error. */
+  dialAhead(): void {
+    this.#share();
+  }
+
   /** Closes the connection as soon as no request is open. A further request opens another one. */
   close(): void {
     this.#shared?.retire();

@@ -49,8 +49,11 @@ export interface RelayedRoute {
   readonly route: {
     /** The daemon's address in messages. */
     readonly name: string;
-    /** Opens a connection, within its own timeout. Rejects with `UnreachableError`. */
-    connect(): Promise<ByteStream>;
+    /**
+     * Opens a connection, within its own timeout. It sends `greeting`, if possible before the connection is open.
+     * Rejects with `UnreachableError`.
+     */
+    connect(greeting?: Uint8Array): Promise<ByteStream>;
   };
 }
 
@@ -129,7 +132,11 @@ export class Dialer {
   }
 
   async #dialOnce(signal: AbortSignal): Promise<DialedConnection> {
-    const stream = await this.connect(signal);
+    const options = this.#options;
+    const nonce = options.random.bytes(NONCE_BYTES);
+    const hello = this.#encodeHello(nonce);
+    const stream = await ("route" in options ? options.route.connect(hello) : this.connect(signal));
+    const unsent = "route" in options ? undefined : hello;
     signal.addEventListener("abort", () => stream.close());
     if (signal.aborted) stream.close();
     let timedOut = false;
@@ -147,9 +154,11 @@ export class Dialer {
       if (timedOut) throw isGreeted ? this.#stalled(error) : this.#silent(error);
       throw error instanceof WireError ? this.#notGossipcheckd(error) : this.lost(error);
     };
-    const { node, release, secrets } = await this.#greet(stream).catch(fail).catch((error) => {
-      throw isLost(error) && "server" in this.#options ? this.#notGreeted(error) : error;
-    });
+    const { node, release, secrets } = await this.#greet(stream, nonce, unsent).catch(fail).catch(
+      (error) => {
+        throw isLost(error) && "server" in this.#options ? this.#notGreeted(error) : error;
+      },
+    );
     // Requests do not wait for the welcome, and a slow daemon still carries them out. So it gets the time of a reply.
     isGreeted = true;
     cancel();
@@ -224,17 +233,24 @@ export class Dialer {
     }
   }
 
-  /** Exchanges the hellos, and sends the proof. */
-  async #greet(stream: ByteStream): Promise<Answer> {
-    const nonce = this.#options.random.bytes(NONCE_BYTES);
-    await send(stream, {
+  #encodeHello(nonce: Uint8Array): Uint8Array {
+    return encodeFrame(encodeHandshake({
       type: "hello",
       protocol: CLIENT_PROTOCOL_NAME,
       version: CLIENT_PROTOCOL_VERSION,
       nonce,
       token: this.#named?.name,
       release: VERSION,
-    });
+    }));
+  }
+
+  /** Sends the `hello`, unless the route has. Reads that of the daemon, and sends the proof. */
+  async #greet(
+    stream: ByteStream,
+    nonce: Uint8Array,
+    hello: Uint8Array | undefined,
+  ): Promise<Answer> {
+    if (hello) await stream.write(hello);
     const greeted = this.#answerHello(await this.#receive(stream), nonce);
     await send(stream, greeted.answer);
     return greeted;

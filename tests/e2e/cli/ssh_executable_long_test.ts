@@ -1,4 +1,5 @@
 /** `-server ssh://` with a real sshd on loopback. tests/distributions/quick_start_full_test.ts has a real sudo. */
+import { connect, createServer } from "node:net";
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { freePort } from "../../support/free_port.ts";
 import { eventually, isRunning, mustRun, runCommand, TestProcess } from "../../support/process.ts";
@@ -167,6 +168,50 @@ Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""
     await own("shared", "true");
     await assertEnds(["-server=ssh://shared", "list-members"], 0, "1 alive");
     assertEquals(await stopBoth(), [true, false]);
+  });
+
+  await test.step("a terminal shares a login, until it is old or silent, or something forbids it", async () => {
+    const [port, links] = [freePort(), []];
+    const proxy = createServer((near) => {
+      const far = connect(ssh.port, "127.0.0.1");
+      links.push([near, far].map((end) => end.on("error", () => {})));
+      near.pipe(far).pipe(near);
+    }).listen(port, "127.0.0.1");
+    const close = () => [proxy.close(), links.flat().forEach((end) => end.destroy())];
+    using _ = { [Symbol.dispose]: close };
+    // A public key of the type sk-ssh-ed25519.
+    const fields = ["sk-ssh-ed25519@openssh.com", "k".repeat(32), "ssh:"];
+    const blob = btoa(fields.map((it) => `\0\0\0${String.fromCharCode(it.length)}${it}`).join(""));
+    ssh.write("token.pub", `${fields[0]} ${blob}\n`);
+    ssh.write(".ssh/config", "Host no\nControlMaster no\nHost none\nControlPath none\n");
+    for (const name of ["plain", "twin", "no", "none", "token"]) {
+      const keys = name === "token" ? [`IdentityFile ${cluster.path("token.pub")}`] : [];
+      ssh.addHost(name, { daemon, options: [`Port ${port}`, ...keys] });
+    }
+    const countLogins = async (host, variables = {}) => {
+      const before = links.length;
+      const line = ssh.gcheck([`-server=ssh://${host}`, "list-members"], {
+        ...ssh.sharing,
+        ...variables,
+      });
+      await using session = new TerminalSession(line);
+      const { screen } = await session.ended();
+      assertMatch(screen, /1 alive/);
+      assert(!screen.includes("ssh"), screen);
+      return links.length - before;
+    };
+    await assertEnds(["-server=ssh://plain", "list-members"], 0, "1 alive", ssh.sharing);
+    await countLogins("plain", { CI: "true" });
+    for (const host of ["no", "none", "token"]) await countLogins(host);
+    assertEquals(ssh.listMasters(), []);
+    assertEquals([await countLogins("plain"), await countLogins("plain")], [1, 0]);
+    const old = new Date(Date.now() - 601_000);
+    Deno.utimeSync(ssh.listMasters()[0], old, old);
+    assertEquals(await countLogins("plain"), 1);
+    for (const end of links.at(-1)) end.unpipe();
+    assertEquals([await countLogins("plain"), await countLogins("plain")], [1, 0]);
+    assertEquals([await countLogins("twin"), ssh.listMasters().length], [1, 2]);
+    await ssh.endMasters();
   });
 
   await test.step("-sign asks the agent that has the key, and one that locks interrupts a deploy", async () => {

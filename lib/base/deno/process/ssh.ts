@@ -7,31 +7,19 @@ import type { SshProcess, SshRunOptions } from "../../platform/ssh_process.ts";
 import { DenoTimers } from "../runtime.ts";
 import { isOfLinker } from "./action_environment.ts";
 import { PipeStream } from "./pipe_stream.ts";
+import { CHOOSE_MASTER, MASTER_MARK } from "./ssh_sharing.ts";
 
 /**
  * `ssh` stays in the foreground, where it can ask for a password, but ignores Control-C: `gcheck` still has
  * requests to send then. The options that put `ssh` into the background or take its command away are overridden only
  * if they are set, because OpenSSH before 8.7 does not know them.
- *
- * It uses the user's master connection, but never becomes it: the user's later logins would lose the forwarding of
- * the agent and of X11. With `ControlPersist`, it opens a master at a path of its own, if that fits a socket with the
- * 17 characters that `ssh` adds. Without, the end of a master would cut the sessions of other commands.
  */
 const RUN_SSH = `command -v ssh >/dev/null || exit 127
 trap '' INT
+reuse=$1 by_default=$2
+shift 2
 settings=$(ssh -G "$@" </dev/null 2>/dev/null)
-socket=$(printf '%s\\n' "$settings" | sed -n 's/^controlpath //p')
-master=no
-case $settings in
-  *'controlpersist no'*) ;;
-  *'controlmaster auto'[!a]* | *'controlmaster true'*) master=auto ;;
-esac
-case $socket in '' | [!/]* | *[%$]*) master=no ;; esac
-if [ $master = auto ] && [ ! -S "$socket" ] && [ \${#socket} -lt 80 ]; then
-  set -- -S "$socket.gcheck" -o ControlMaster=auto -o ServerAliveInterval=10 "$@"
-else
-  set -- -o ControlMaster=no "$@"
-fi
+${CHOOSE_MASTER}
 case $settings in
   *'forkafterauthentication yes'* | *'stdinnull yes'* | *'sessiontype none'* | *'sessiontype subsystem'*)
     set -- -o ForkAfterAuthentication=no -o StdinNull=no -o SessionType=default "$@" ;;
@@ -53,22 +41,30 @@ const ERRORS_WAIT_MS = 200;
 
 type Environment = Readonly<Record<string, string>>;
 
-/** Starts `ssh` with these arguments and variables. */
+/**
+ * Starts `ssh` with these arguments and variables. Only on a terminal does it open a shared connection unasked: a job
+ * of CI must not get the login of the job before it.
+ */
 export function startSsh(
   args: readonly string[],
   environment: Environment,
-  { mayShare, onMessage }: SshRunOptions,
+  { mayReuse, isTerminal, onReuse, onMessage }: SshRunOptions & { readonly isTerminal: boolean },
 ): SshProcess {
   const spawn = (script: string, words: readonly string[], output: "piped" | "null") =>
     makeShell(script, words, { environment, stdin: "piped", stdout: output, stderr: output })
       .spawn();
-  const ssh = spawn(RUN_SSH, mayShare ? args : ["-o", "ControlPath=none", ...args], "piped");
+  const switches = [mayReuse, isTerminal && !environment.CI].map((isOn) => isOn ? "1" : "");
+  const ssh = spawn(RUN_SSH, [...switches, ...args], "piped");
   const watchdog = spawn(WATCHDOG, [String(ssh.pid)], "null");
   const leash = watchdog.stdin.getWriter();
   let errors = "";
   const errorsRead = ssh.stderr.pipeThrough(new TextDecoderStream()).pipeTo(
     new WritableStream({
-      write(text) {
+      write(chunk) {
+        const hasMark = errors === "" && chunk.startsWith(MASTER_MARK);
+        const text = hasMark ? chunk.slice(MASTER_MARK.length) : chunk;
+        if (hasMark) onReuse();
+        if (text === "") return;
         errors = (errors + text).slice(-ERRORS_MAX_LENGTH);
         onMessage(text);
       },
