@@ -43,9 +43,22 @@ export function compose(rounds: number): Section {
         await host.sh("gcheck schedule remove shop");
         const theirsMs = await timeMs(() => host.sh(writeFile(PATH, first!) + UP));
         compare("a release, without the wait for a crash", [oursMs - SETTLE_MS, theirsMs]);
+        await host.sh(writeRole(first!) + DEPLOY);
+        const calls = await host.sh(countCalls(writeRole(second!) + DEPLOY));
+        await host.sh("gcheck schedule remove shop");
+        const what = `${size} services: starts of docker in a release`;
+        tell({ what, value: Number(calls), unit: "×", note: "docker compose up -d is one" });
       }
     },
   };
+}
+
+/** A script that runs another one, and prints how often anything has started `docker` meanwhile. */
+function countCalls(script: string): string {
+  const path = "/usr/local/bin/docker";
+  return `${writeFile(path, '#!/bin/sh\necho >>/tmp/calls; exec /bin/docker "$@"')}chmod +x ${path}
+    ${script} >&2
+    wc -l </tmp/calls; rm ${path} /tmp/calls`;
 }
 
 function formatProject(size: number, image: string): string {

@@ -10,6 +10,7 @@ import type { CommandLine } from "../support/process.ts";
 import { pause } from "../support/faults/soak_batches.ts";
 import { randomBytes } from "../support/trees.ts";
 import { type BurstCluster, REST_MS, ROUNDS, runRound, SETTLE_MS } from "./bursts.ts";
+import { readCpuMs } from "./cpu_time.ts";
 import { type Figure, median, type Section } from "./figure.ts";
 import { meanProcessorMs, memoryMb } from "./programs.ts";
 import { writeAppliedRole } from "./writes.ts";
@@ -24,6 +25,32 @@ export function burstsBeside(release: string, clusters: readonly BurstCluster[])
     missing: missingExecutables,
     measure: async (tell) => {
       for (const cluster of clusters) await compare(release, cluster, tell);
+    },
+  };
+}
+
+/** The section `keyless`: the CPU time of a batch, with child processes, on members with neither a key nor `-insecure`. */
+export function keylessBeside(release: string | undefined): Section {
+  return {
+    name: "keyless",
+    missing: () => release ? missingExecutables() : Promise.resolve("--release=FOLDER"),
+    async measure(tell) {
+      const options = { size: 5, flags: ["-insecure=false"] };
+      await using released = await startCluster({ ...options, wrap: () => ofRelease(release!) });
+      await using current = await startCluster(options);
+      await pause(SETTLE_MS);
+      const [ours, theirs] = [sideOf(current), sideOf(released)];
+      for (let round = 0; round < ROUNDS; round++) {
+        for (const side of round % 2 === 0 ? [ours, theirs] : [theirs, ours]) {
+          const beforeMs = readCpuMs(side.cluster);
+          await runRound(side.cluster, round);
+          await pause(REST_MS);
+          side.processorMs += (readCpuMs(side.cluster) - beforeMs) / options.size / ROUNDS;
+        }
+      }
+      const what = "CPU time of a daemon and its children for a batch, 5 nodes";
+      const floor = { what: "the release", value: theirs.processorMs };
+      tell({ what, value: ours.processorMs, unit: "ms", floor });
     },
   };
 }
