@@ -250,6 +250,8 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     await printOnce("CRITICAL | <marquee>=1234.5ms;200;300");
     await page.goto(`${origin}#/members/web-2`);
     await page.getByLabel("Graphs of the last").selectOption("30 days");
+    // The graphs of the new range replace the list of marks.
+    await page.locator(".graph-legend a[href$='since=30d']").first().waitFor();
     await see(page, "The number that the command prints");
     await page.locator(".graph-marks summary").click();
     await see(page, /^shop failing on web-2 /);

@@ -273,7 +273,7 @@ Deno.test({ name: "selections and times in Chromium", ignore: !hasChromium() }, 
       await page.locator(".event").first().waitFor();
       assertEquals(await page.getByText("batch cancelled").count(), 0);
     }
-    await see(page, "member started");
+    await see(page, "schedule added");
     await page.unrouteAll({ behavior: "ignoreErrors" });
   });
 
