@@ -27,7 +27,7 @@ export function firstDeploy(rounds: number): Section {
 
 async function measureDeploy(schedules: number): Promise<number> {
   await using cluster = await startCluster({ size: 1 });
-  const args = ["deploy", writeSmallFleet(cluster, schedules), "-yes"];
+  const args = ["deploy", writeSmallFleet(cluster, schedules), "-yes", "-stage-delay=0s"];
   const beforeMs = meanProcessorMs(cluster);
   const { code, stdout, stderr } = await cluster.origin.gcheck(args, { timeoutMs: TIMEOUT_MS });
   assertEquals(code, 0, stdout + stderr);
