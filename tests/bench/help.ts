@@ -45,6 +45,7 @@ const SUBJECTS: Readonly<Record<string, string>> = {
     "memory and CPU time with 200 measured values, compared with another release; the time to draw them",
   "graphs-disk": "the size of these values on disk",
   http: "the cost of open web UI tabs, of Prometheus scrapes, and of a large status",
+  keyless: "the CPU time of a batch without a key, compared with another release",
   keys: "keys trust and keys sign with 3 and 100 schedules",
   "large-failure": "the cost of gathering results and sending alerts when all members fail",
   latency:
