@@ -143,6 +143,8 @@ function listSteps(company: Company, witness: StoryWitness, lastRelease: string)
       await company.type(
         "gcheck run 'rm /etc/gossipcheck/config.d/alerts.yaml && systemctl reload gossipcheck'",
       );
+      // `notify set` sends no test while the local receiver wins.
+      await company.type("gcheck notify test");
       return { messages: [TEST] };
     },
 
