@@ -220,7 +220,7 @@ dockerTest("each crash is one event, and nothing else is", async (test) => {
   });
 
   await test.step("the crashes that a deployment reports are none", async () => {
-    assertMatch(await deploy("bad", 1, { start: "sleep 6; exit 11" }), /worker.service/);
+    assertMatch(await deploy("two", 1, { start: "sleep 6; exit 11" }), /worker.service/);
     await expect();
     const command = ["sh", "-c", "sleep 1; exit 12"];
     assertMatch(await deploy("two", 1, { web: { command } }), /web/);
