@@ -50,6 +50,8 @@ export const FEATURES = {
   sharedReceivers: "0.15.0",
   /** Keeps the alerts of the kind `crash` in a notification log. A sender that drops them would make others repeat them. */
   crashAlerts: "0.15.0",
+  /** Keeps the last hour of other members. */
+  lastHour: "0.15.0",
 } as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */

@@ -47,6 +47,8 @@ import type { CommandContext } from "./commands/context.ts";
 import { type Output, printOutput } from "./output.ts";
 import { makeTimetable } from "../operations/schedules/timing.ts";
 import { membersOnScreen } from "../model/views/text/screen_rows.ts";
+import { describeLongDown } from "../model/views/long_down.ts";
+import { warn } from "./safety_checks.ts";
 
 /** What a subcommand has done to a schedule. */
 export interface ScheduleChange {
@@ -217,6 +219,8 @@ function voterNotes(schedule: ScheduleInfo): string[] {
 export function printChange(context: CommandContext, change: ScheduleChange): number {
   const text = (options: TextOptions) => changeText(change, options);
   printOutput(context, { text, document: changeRecord(change) });
+  const longDown = change.receipts?.flatMap((it) => it.long_down ? printable(it.node) : []) ?? [];
+  for (const line of describeLongDown(longDown)) warn(context, line);
   return changeStatus(change);
 }
 

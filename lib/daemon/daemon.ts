@@ -198,7 +198,8 @@ export class Daemon {
       isDrained,
       isInMaintenance: (member) => silences.isInMaintenance(member),
     });
-    const { schedules, fleet, deployments } = startWatching(core, stores, running, serviceGuard);
+    const watching = startWatching(core, stores, running, serviceGuard);
+    const { schedules, fleet, lastHours, deployments } = watching;
     this.#deployments = deployments;
     this.schedules = schedules;
     this.fleet = fleet;
@@ -207,6 +208,7 @@ export class Daemon {
       schedules,
       values: running.values,
       listCrashes: () => fleet.listCrashes(),
+      lastHours,
     });
 
     // Ends each `gcheck ack` when its problems are over.

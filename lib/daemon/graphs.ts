@@ -5,20 +5,27 @@
  * no values, and a threshold that comes from a secret or from the daemon's environment is left out.
  * @module
  */
+import { checkType } from "../checks/registry.ts";
 import { describeValue, findThresholds } from "../checks/thresholds.ts";
 import { fillPlainFields, type NodeValues } from "../checks/variables/node.ts";
 import { type Check, type CheckResult, listReferencedNames } from "../model/check.ts";
 import { hashChecks } from "../model/encoded_checks.ts";
 import type { CrashNote } from "../model/views/crash.ts";
 import { matchesTarget } from "../model/target.ts";
-import { serveValues, type ValueMeaning } from "../monitoring/collectors/graphs/calls.ts";
+import {
+  type ServedValues,
+  serveValues,
+  type ValueMeaning,
+} from "../monitoring/collectors/graphs/calls.ts";
 import {
   gatherGraphs,
   gatherMemberGraphs,
   type GraphsReader,
 } from "../monitoring/collectors/graphs/gather.ts";
 import { ValueArchive } from "../monitoring/collectors/graphs/value_archive.ts";
+import type { GraphedCheck } from "../monitoring/collectors/graphs/value_index.ts";
 import { type StoredValue, ValueStore } from "../monitoring/collectors/graphs/value_store.ts";
+import type { LastHours } from "../monitoring/collectors/last_hour/last_hours.ts";
 import { fleetMembers } from "../monitoring/collectors/members.ts";
 import { definitionForMember } from "../operations/schedules/versions.ts";
 import type { Catalog, Schedule } from "../operations/schedules/catalog.ts";
@@ -31,6 +38,7 @@ export interface GraphSources {
   readonly schedules: Schedules;
   readonly values: () => NodeValues;
   readonly listCrashes: () => readonly CrashNote[];
+  readonly lastHours: LastHours;
 }
 
 /** The graphs of a running daemon. */
@@ -44,12 +52,20 @@ export interface DaemonGraphs {
 export function startGraphs(core: Core, sources: GraphSources): DaemonGraphs {
   const { node: { peers }, common, resources: { name, runtime } } = core;
   const { calls, clock, members } = common;
-  const { catalog, schedules, values } = sources;
+  const { catalog, schedules, values, lastHours } = sources;
   const store = new ValueStore(clock, runtime.machine?.bootId);
   const archive = new ValueArchive({ ...common, store, open: runtime.graphStore?.({ name }) });
   const listOwn = (schedule: string) =>
     schedules.applies(schedule, members.asTarget()) ? catalog.get(schedule)!.definition.checks : [];
-  recordValues(core, { store, catalog, listOwn });
+  const findGraphed = ({ schedule, check: name }: GraphedCheck) =>
+    listOwn(schedule).find((each) => each.name === name && isGraphed(each));
+  const findMeanings: ServedValues["findMeanings"] = (graphed) => {
+    const check = findGraphed(graphed);
+    const filled = check && fillPlainFields(withoutPrivateFields(check), values());
+    return filled && ((value) => findMeaning(value, filled));
+  };
+  lastHours.startSending({ store, findMeanings, isShared: (it) => findGraphed(it) !== undefined });
+  recordValues(core, { store, catalog, listOwn, lastHours });
   markDeploys(core, store, catalog);
   serveValues(calls, {
     store,
@@ -64,25 +80,21 @@ export function startGraphs(core: Core, sources: GraphSources): DaemonGraphs {
         { schedule, check, count, fromAgeMs: findAge(atMs), toAgeMs: findAge(lastAtMs) }
       ));
     },
-    findMeanings({ schedule, check: name }) {
-      const check = listOwn(schedule).find((each) => each.name === name);
-      if (check === undefined || !isGraphed(check)) return undefined;
-      const filled = fillPlainFields(withoutPrivateFields(check), values());
-      return (value) => findMeaning(value, filled);
-    },
+    findMeanings,
   });
+  const gatherer = { calls, clock, readLastHours: lastHours.read };
   const read: GraphsReader = (query) => {
     const all = fleetMembers(peers);
     if ("node" in query) {
       const member = all.find(({ name }) => name === query.node);
       const absent = { name: query.node, state: "left" as const };
-      return gatherMemberGraphs(query, { calls, clock, members: [member ?? absent] });
+      return gatherMemberGraphs(query, { ...gatherer, members: [member ?? absent] });
     }
     const targeted = all.filter((peer) => {
       const member = peer.name === peers.self.name ? members.asTarget() : peer;
       return peer.state !== "left" && schedules.applies(query.schedule, member);
     });
-    return gatherGraphs(query, { calls, clock, members: targeted });
+    return gatherGraphs(query, { ...gatherer, members: targeted });
   };
   return { read, close: () => archive.close() };
 }
@@ -93,6 +105,7 @@ interface Recording {
   readonly catalog: Catalog;
   /** The checks of a schedule that this member runs. */
   readonly listOwn: (schedule: string) => readonly Check[];
+  readonly lastHours: LastHours;
 }
 
 function isGraphed({ fields }: Check): boolean {
@@ -101,13 +114,15 @@ function isGraphed({ fields }: Check): boolean {
 
 function recordValues(
   { events, common: { clock } }: Core,
-  { store, catalog, listOwn }: Recording,
+  { store, catalog, listOwn, lastHours }: Recording,
 ): void {
   const record = (schedule: string, results: readonly CheckResult[], durationMs: number) => {
     const gapMs = catalog.get(schedule)?.timetable.overdueAfterMs(clock.wallMs(), durationMs) ?? 0;
     const graphed = new Set(listOwn(schedule).filter(isGraphed).map(({ name }) => name));
     for (const result of results) {
-      if (graphed.has(result.check)) store.record(schedule, result, gapMs);
+      if (graphed.has(result.check) && store.record(schedule, result, gapMs)) {
+        lastHours.valuesChanged();
+      }
     }
   };
   events.on("schedule_ran", ({ schedule, results, durationMs, pending, repeated }) => {
@@ -172,5 +187,6 @@ function findMeaning(value: StoredValue, check: Check): ValueMeaning {
   const thresholds = [...value.thresholds, ...findThresholds(check, value)].map((each) =>
     check.severity === "warning" ? { ...each, level: "warning" as const } : each
   );
-  return { thresholds, description: describeValue(check, value) };
+  const gauge = checkType(check.type)?.findGauge?.(value.label, check.fields);
+  return { thresholds, description: describeValue(check, value), gauge };
 }

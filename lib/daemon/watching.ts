@@ -9,12 +9,14 @@ import { Deployments } from "../operations/deployments/deployments.ts";
 import type { Check } from "../model/check.ts";
 import { listUnacceptedParts } from "../model/views/fleet/accepted.ts";
 import { Fleet } from "../monitoring/collectors/fleet.ts";
+import type { LastHours } from "../monitoring/collectors/last_hour/last_hours.ts";
 import type { ServiceLock } from "../operations/drains/service_guard.ts";
 import { Rechecks } from "../monitoring/silences/rechecks.ts";
 import { Schedules } from "../operations/schedules/schedules.ts";
 import { findMaintenance } from "../model/views/fleet/fleet_verdict.ts";
 import type { Core } from "./core.ts";
 import { logRepairs } from "./events.ts";
+import { startLastHours } from "./last_hours.ts";
 import { trackRefusedSchedules } from "./refused_schedules.ts";
 import type { Running } from "./running.ts";
 import type { Stores } from "./stores.ts";
@@ -27,13 +29,21 @@ const STATUS_EVENTS = [
   "schedules_changed",
 ] as const;
 
+/** The parts that `startWatching` has started. */
+export interface Watching {
+  readonly schedules: Schedules;
+  readonly fleet: Fleet;
+  readonly lastHours: LastHours;
+  readonly deployments: Deployments;
+}
+
 /** Starts the schedules and the fleet. Raises `StoreError` and `WireError`. */
 export function startWatching(
   core: Core,
   { silences, drains, catalog, boot, secrets, history, deployments: store }: Stores,
   { runner, memories, detached, values, spreading }: Running,
   service: ServiceLock,
-): { readonly schedules: Schedules; readonly fleet: Fleet; readonly deployments: Deployments } {
+): Watching {
   const { node, events, common, forgotten, resources: { name, runtime, state, trust } } = core;
   logRepairs(events, common.log);
   const fill = (checks: readonly Check[]) => fillChecks(checks, values());
@@ -82,8 +92,10 @@ export function startWatching(
   });
   events.on("holds_changed", () => rechecks.holdsChanged());
   events.on("schedule_ran", (ran) => rechecks.scheduleRan(ran));
+  const lastHours = startLastHours(core, catalog);
   const fleet: Fleet = new Fleet({
     ...common,
+    lastHours,
     peers: node.peers,
     self: common.members.asTarget,
     unjoinedPeers: () => node.unjoinedPeers().map(formatPeer),
@@ -156,5 +168,5 @@ export function startWatching(
   });
   schedules.attachCrashes(crashes);
   events.on("schedules_changed", () => crashes.schedulesChanged());
-  return { schedules, fleet, deployments };
+  return { schedules, fleet, lastHours, deployments };
 }

@@ -19,6 +19,7 @@ const SOURCES = [
   "lib/model/views/records/json_types.ts",
   "lib/base/errors.ts",
   "lib/model/views/records/fleet_records.ts",
+  "lib/model/views/records/last_known_records.ts",
   "lib/model/views/records/fetch_records.ts",
   "lib/model/views/availability.ts",
   "lib/model/views/records/graph_records.ts",

@@ -224,7 +224,7 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     await see(page, "deploy abandoned");
   });
 
-  await t.step("a member that does not answer is named, and delays only the details", async () => {
+  await t.step("a member that does not answer keeps its last known line", async () => {
     // A crash may lose the last minute, and so the peak and the mark of the deploy.
     await pause(deployedMs + 60_000 - Date.now());
     await cluster.node(1).kill();
@@ -232,8 +232,10 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     await page.goto(`${origin}#/check/base/shop`);
     await see(page, "On 2 members");
     await see(page, "web-2 does not answer.");
-    await see(page, /^Last result: +passing, at \d\d:\d\d/);
-    assertEquals(await readLegend(), [["web-1", "12 ms", BLUE], ["web-2", "no answer", GREEN]]);
+    await see(page, /Its lines are last known: its last hour, until \d\d:\d\d/);
+    const [living, [name, value, color]] = await readLegend();
+    assertEquals([living, name, color], [["web-1", "12 ms", BLUE], "web-2", GREEN]);
+    assertEquals(value.endsWith(" ms"), true, value);
     await audit(page);
   });
 

@@ -16,6 +16,7 @@ import { WireError } from "../../lib/base/errors.ts";
 
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
+  "fleet.copies": "the last release keeps no copies, and this one drops those that are outdated",
   "fleet.test_writes": "no version reads it",
   "run.workloads": "it only serves to find crashes, which the last release does not record",
 };

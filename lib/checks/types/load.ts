@@ -32,6 +32,9 @@ export const LOAD: CheckType = defineCheckType({
   seesNeighbours: true,
   describeValue: (_, { per_core }) =>
     per_core === false ? "Load of all CPU cores together" : "Load per CPU core; at 1 all are busy",
+  findGauge: (_, { per_core }) => (
+    { kind: per_core === false ? "load" : "load_per_core", path: "", isFree: false }
+  ),
   example: { load5: "<2" },
   async probe({ per_core, ...expected }, context) {
     const averages = await kernelText("/proc/loadavg", context);

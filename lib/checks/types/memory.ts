@@ -28,6 +28,10 @@ export const MEMORY: CheckType = defineCheckType({
   readsFiles: () => false,
   atLeastOneOf: ["available", "used", "size"],
   runs: { program: "own" },
+  findGauge: (label) =>
+    label.endsWith("_percent")
+      ? { kind: "memory", path: "", isFree: label === "available_percent" }
+      : undefined,
   example: { available: ">10%" },
   async probe({ available, used, size }, context) {
     const valueOf = await readMemory(context);

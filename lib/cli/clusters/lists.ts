@@ -233,13 +233,15 @@ function warnOfMissingEvents(
     const flags = `-until ${isoTime(fromMs)}, -nodes or a check`;
     warn(context, `only the newest events are shown: ${flags} can select others`);
   }
-  const unanswered = found.flatMap(({ cluster, report }) =>
-    report?.unanswered.map((node) => printable(qualifyName(cluster, node))) ?? []
-  );
-  if (unanswered.length > 0) {
-    const names = foldNames(unanswered).join(", ");
-    warn(context, `the events of members that do not answer are missing: ${names}`);
-  }
+  const warnOf = (problem: string, isKnown: boolean) => {
+    const names = found.flatMap(({ cluster, report }) =>
+      report?.unanswered.filter((node) => (report.lastKnown?.includes(node) ?? false) === isKnown)
+        .map((node) => printable(qualifyName(cluster, node))) ?? []
+    );
+    if (names.length > 0) warn(context, `${problem}: ${foldNames(names).join(", ")}`);
+  };
+  warnOf("only the last hour is known of members that do not answer", true);
+  warnOf("the events of members that do not answer are missing", false);
 }
 
 /** Puts the cluster before each name of a member in an event. */

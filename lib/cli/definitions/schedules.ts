@@ -165,7 +165,7 @@ export const SCHEDULE_FLAGS = {
     value: AMOUNT_FLAG,
     unset: "1",
     meaning: "Alert only if a check fails on at least N members, or on at least N percent of the " +
-      "targeted members.",
+      "targeted members. A member that has been down for over a day does not count.",
   },
   "fail-when": {
     field: "failWhen",

@@ -14,6 +14,7 @@ import type { SchedulePreview } from "./preview.ts";
 import type { RunningDeployment } from "./schedule_step.ts";
 import { readOpenDeployments } from "./session.ts";
 import type { DeployTransaction } from "./transaction.ts";
+import { warnOfLongDown } from "../commands/members/long_down.ts";
 
 type Result = DeployRecord["result"];
 
@@ -73,5 +74,6 @@ async function conclude(
   }
   transaction.finalRecords = await withLastingDamage(context, compared, { records, history });
   if (deployment !== undefined) await compared.secrets?.refresh();
+  warnOfLongDown(context, records.flatMap((it) => it.left_out), compared.facts.members);
   return findResult(transaction.finalRecords, compared);
 }

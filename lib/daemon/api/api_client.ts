@@ -105,6 +105,7 @@ export class ApiClient {
     return {
       events: pages.flatMap(({ events }) => events),
       unanswered: pages.flatMap(({ unanswered }) => unanswered),
+      ...pages[0]?.lastKnown && { lastKnown: pages[0].lastKnown },
       more: pages.some(({ more }) => more),
     };
   }

@@ -63,9 +63,9 @@ export function statusPages(
 }
 
 /** A history in at least one page. */
-export function historyPages({ events, unanswered, more }: History): ReplyOf<"history">[] {
+export function historyPages({ events, more, ...missing }: History): ReplyOf<"history">[] {
   return pages(events, ITEMS_PER_REPLY).map((events, page) => (
-    { type: "history", events, unanswered: page === 0 ? unanswered : [], more }
+    { type: "history", events, unanswered: [], ...page === 0 && missing, more }
   ));
 }
 

@@ -620,6 +620,8 @@ export const REPLIES = {
     unanswered: open(list(NODE_NAME)),
     /** Whether older events were left out. */
     more: open(boolean),
+    /** On the first page: the members in `unanswered` of which the events of their last hour are included. */
+    lastKnown: open(optional(list(NODE_NAME))),
   },
   /** One page of the replaced files. */
   replaced_files: {

@@ -4,6 +4,7 @@
  */
 import { weightOf } from "../../base/rendezvous.ts";
 import type { Severity } from "../../model/check.ts";
+import type { LastKnownRecord } from "../../model/views/records/last_known_records.ts";
 import type { AlertKind } from "./kinds.ts";
 
 /** The time for which a flapping alert must have no incident before it is resolved. */
@@ -111,6 +112,13 @@ export interface ReasonGroup {
   readonly nodes: readonly string[];
 }
 
+/** What is last known of a member that has failed. */
+export interface FailedMemberNews extends LastKnownRecord {
+  readonly node: string;
+  /** Set if it has been down for over a day. */
+  readonly long_down?: true;
+}
+
 /** One alert in a notification. `update`: it has further members, has become critical, or has begun to flap. */
 export interface AlertNews extends AlertSubject {
   readonly state: "firing" | "update" | "flapping" | "reminder" | "resolved";
@@ -136,6 +144,8 @@ export interface AlertNews extends AlertSubject {
   readonly flapping?: true;
   /** Set if members have failed, and the sender reaches at most half of the cluster, as in a partition. */
   readonly minority?: true;
+  /** For `member_failed`: what is last known of up to ten of the members. */
+  readonly last_known?: readonly FailedMemberNews[];
   /** The members by their reason, the most frequent first. Long lists are cut. */
   readonly reasons: readonly ReasonGroup[];
   /**

@@ -155,7 +155,9 @@ Deno.test("repairs, their limits, and failed and overdue members share one messa
   const sender = await world.add("sender", notifying());
   await world.pass(MINUTE);
   const lines = () =>
-    world.web.take().map((text) => text.replace(/ \(cluster \S+\)/, "").split("\n"));
+    world.web.take().map((text) =>
+      text.replace(/ \(cluster \S+\)/, "").replace(/\n {2}n2 was last heard of .*/, "").split("\n")
+    );
   assertEquals(lines(), [[
     "[CRITICAL] base/c0 is not being repaired on n0: it was already repaired as often as " +
     '-max-repairs allows; "gcheck schedule resume base" allows more',

@@ -31,6 +31,7 @@ export class EventLog {
   /** The Unix time at which the monotonic clock was 0, as of the start. */
   readonly #epochMs: number;
   #next: number;
+  #listener: ((event: HistoryEvent) => void) | undefined;
 
   /** Raises `StoreError`. */
   constructor(records: Records, clock: Clock, self: string, crashes?: CrashStore) {
@@ -43,11 +44,27 @@ export class EventLog {
     this.#next = last === undefined ? 0 : Number(last[0]) + 1;
   }
 
+  /** Reports the newest stored events from `sinceMs` on, and then each new one. Raises `StoreError`. */
+  watch(sinceMs: number, listener: (event: HistoryEvent) => void): void {
+    const crashes = this.#crashes?.page(Infinity, ({ lastAtMs }) => lastAtMs >= sinceMs);
+    const stored: HistoryEvent[] = crashes?.events ?? [];
+    for (const [, bytes] of this.#records.list({ reverse: true, limit: SCAN_EVENTS })) {
+      const event = tryDecode(EVENT, bytes);
+      if (event !== undefined && event.atMs >= sinceMs) stored.push(event);
+      // An edit has the time of its author, and may have arrived much later.
+      else if (event !== undefined && event.type !== "edited") break;
+    }
+    for (const event of stored.reverse()) listener(event);
+    this.#listener = listener;
+  }
+
   /** Adds an event, without waiting for the disk. A crash replaces the event with the same `crashKey`. */
-  append(event: HistoryEvent): void {
+  append(whole: HistoryEvent): void {
+    const event = cutEvent(whole);
+    this.#listener?.(event);
     if (event.type === "crash") return this.#crashes?.put(event);
     const number = this.#next++;
-    void this.#records.put(keyOf(number), encodeMessage(EVENT, cutEvent(event)), { lazy: true });
+    void this.#records.put(keyOf(number), encodeMessage(EVENT, event), { lazy: true });
     if (number < HISTORY_MAX_EVENTS) return;
     void this.#records.deleteRange({ before: keyOf(this.#next - HISTORY_MAX_EVENTS) });
   }
@@ -112,6 +129,15 @@ function cutEvent(event: HistoryEvent): HistoryEvent {
   if (!("result" in event)) return event;
   const { performance: _performance, ...result } = cutResult(event.result, OUTPUT_MAX_BYTES);
   return { ...event, result };
+}
+
+/** The events that a query selects, of a list in memory. */
+export function selectEvents(events: readonly HistoryEvent[], query: HistoryQuery): HistoryEvent[] {
+  const { sinceMs, untilMs = Infinity, crashes = false } = query;
+  return events.filter((event) =>
+    (event.type === "crash" ? crashes && event.lastAtMs >= sinceMs : event.atMs >= sinceMs) &&
+    event.atMs < untilMs && isSelected(event, query)
+  );
 }
 
 function isSelected(event: HistoryEvent, query: HistoryQuery): boolean {

@@ -68,6 +68,8 @@ import {
   serveHistoryAsDelegate,
 } from "./history.ts";
 import { findDrifting, readAllEvents } from "./drift.ts";
+import type { LastHours } from "./last_hour/last_hours.ts";
+import { LAST_HOUR_MS } from "./last_hour/methods.ts";
 import { MemberTable } from "./member_table.ts";
 import { COLLECTORS, fleetMembers, type FleetPeers, rankCollectors } from "./members.ts";
 import { CHECKS, EVENTS, PUBLISH, READ } from "./methods.ts";
@@ -116,6 +118,8 @@ export interface FleetOptions extends Runtime {
   readonly testAuditLog?: () => boolean;
   /** As `OwnState.refused`. Default: none. */
   readonly listRefused?: () => readonly string[];
+  /** The copies of the members' last hours, which the fleet closes. Default: there are none. */
+  readonly lastHours?: LastHours;
   readonly schedules: ScheduleView;
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
@@ -162,6 +166,8 @@ export class Fleet implements FleetView {
     this.#timers = timers;
     this.#crashes = new CrashStore(records("fleet.crash_events"));
     this.#log = new EventLog(records("fleet.history"), clock, name, this.#crashes);
+    const { lastHours } = options;
+    if (lastHours) this.#log.watch(clock.wallMs() - LAST_HOUR_MS, (it) => lastHours.addEvent(it));
     this.#own = new OwnChecks({
       self: name,
       records: records("fleet.runs"),
@@ -361,15 +367,22 @@ export class Fleet implements FleetView {
     );
     const schedules = this.#options.schedules.list();
     const members = this.#table.members(reading, schedules, target)
+      .map((member) => this.#options.lastHours?.states.addCached(member) ?? member)
       .map((member) => withDrain(member, this.#options.drainOf?.(member.name)));
     const unjoinedPeers = this.#options.unjoinedPeers();
     const unjoined = unjoinedPeers.length > 0 && { unjoinedPeers };
     return { members, schedules, collectors: reading.answered, ...unjoined };
   }
 
-  /** Asks a bounded number of members for the details that their summaries omit. */
-  detailed(status: FleetStatus): Promise<FleetStatus> {
-    return this.#details.addTo(status);
+  /** Asks a bounded number of members for the details that summaries omit, and for last known states. */
+  async detailed(brief: FleetStatus): Promise<FleetStatus> {
+    const [status, known] = await Promise.all([
+      this.#details.addTo(brief),
+      this.#options.lastHours?.states.add(brief.members),
+    ]);
+    if (known === undefined || known === brief.members) return status;
+    const members = status.members.map((member, index) => isUp(member) ? member : known[index]!);
+    return { ...status, members };
   }
 
   /** The time without a run after which a member is overdue with a schedule. */
@@ -430,6 +443,7 @@ export class Fleet implements FleetView {
     this.#timers.close();
     this.#own.flush();
     if (this.#isActive) this.#log.append(this.#memberEvent(this.#name, "stopped"));
+    this.#options.lastHours?.close();
   }
 
   #serveCalls(): void {

@@ -8,7 +8,8 @@ import { askThroughDelegates, serveAsDelegate } from "../../gossip/transport/del
 import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { History, HistoryEvent, HistoryQuery } from "../../model/views/fleet_model.ts";
 import { sortNames } from "../../model/views/name_list.ts";
-import { HISTORY_MAX_EVENTS } from "./event_log.ts";
+import { HISTORY_MAX_EVENTS, selectEvents } from "./event_log.ts";
+import type { LastHourReader } from "./last_hour/last_hour.ts";
 import { fleetMembers, type FleetPeers, rankCollectors } from "./members.ts";
 import { EVENTS, type EventsPage, type EventsRequest } from "./methods.ts";
 import { isUp } from "../../model/views/read_model.ts";
@@ -27,10 +28,18 @@ const DELEGATED_EVENTS_MAX = 500;
 /** An edit that concerns more members than this appears in the history of all members. */
 const EDIT_NODES_MAX = 100;
 
-/** The newest `HISTORY_MAX_EVENTS` events that a query selects. */
+/** What `gatherHistory` needs of its node. */
+export interface HistoryGatherer {
+  readonly peers: FleetPeers;
+  readonly calls: PeerCalls;
+  /** Default: there are no copies. */
+  readonly lastHours?: { readonly read: LastHourReader } | undefined;
+}
+
+/** The newest `HISTORY_MAX_EVENTS` events that a query selects. Of a member that is down, those of its last hour. */
 export async function gatherHistory(
   query: HistoryQuery,
-  { peers, calls }: { readonly peers: FleetPeers; readonly calls: PeerCalls },
+  { peers, calls, lastHours }: HistoryGatherer,
   signal?: AbortSignal,
 ): Promise<History> {
   const { nodes } = query;
@@ -63,7 +72,9 @@ export async function gatherHistory(
     sinceMs = events[0]!.atMs;
     more = true;
   };
+  const heard = new Set<string>();
   const take = (name: string, page: EventsPage) => {
+    heard.add(name);
     for (const event of page.events) if (isNew(event, name)) events.push(event);
     if (events.length > 2 * HISTORY_MAX_EVENTS) keepNewest();
     if (page.next === undefined) unanswered.delete(name);
@@ -95,10 +106,17 @@ export async function gatherHistory(
   });
   const direct = new Set(left);
   await askEach([...asked].filter((name) => direct.has(name) || listsAll(name)), ask);
+  const silent = [...unanswered.difference(heard)];
+  const copies = silent.length > 0 ? await lastHours?.read(silent, query) : undefined;
+  for (const [name, copy] of copies ?? []) {
+    const found = selectEvents(copy.events, { ...query, sinceMs });
+    events.push(...found.reverse().filter((event) => isNew(event, name)));
+  }
   // Pages come newest first, and the sort keeps the order of events with the same time.
   events.reverse();
   keepNewest();
-  return { events, unanswered: sortNames(unanswered), more };
+  const lastKnown = copies?.size ? { lastKnown: sortNames(copies.keys()) } : {};
+  return { events, unanswered: sortNames(unanswered), ...lastKnown, more };
 }
 
 /**

@@ -70,7 +70,9 @@ export class MemberTable {
       const held = reading.summaries.get(peer.name);
       const isExpired = held !== undefined && held.untilMs <= nowMs;
       let row = rows.get(peer);
-      if (row === undefined || row.held !== held || row.isExpired !== isExpired) {
+      const isKept = row?.held === held && row?.isExpired === isExpired &&
+        Boolean(row.status.isLongDown) === Boolean(peer.isLongDown);
+      if (row === undefined || !isKept) {
         const heard = held && heardOf(held, peer, isExpired);
         const evidence = { peer, isCollected, ...(heard && { heard }) };
         row = { held, isExpired, status: this.#status(evidence, peer, schedules) };

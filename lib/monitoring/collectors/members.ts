@@ -25,6 +25,7 @@ export type FleetPeer = Pick<
   | "unheard"
   | "deadSinceMs"
   | "leftSinceMs"
+  | "isLongDown"
 >;
 
 /** The members. */

@@ -71,6 +71,7 @@ export function memberStatus(evidence: Evidence): MemberStatus {
     ...(staleness ? { ...staleness, repairing: [] } : judgeStanding(summary, ofMember)),
     stale: staleness !== undefined,
     ...(heard && { heardAtMs: heard.atMs, stamp: heard.stamp }),
+    ...(evidence.peer.isLongDown && { isLongDown: true }),
     schedules,
   };
 }

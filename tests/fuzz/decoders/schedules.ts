@@ -69,6 +69,13 @@ import {
   VALUES,
 } from "../../../lib/monitoring/collectors/graphs/calls.ts";
 import { SAVED_VALUES } from "../../../lib/monitoring/collectors/graphs/saved_values.ts";
+import {
+  CHUNK,
+  HAND_OVER,
+  KEEP,
+  KEPT,
+  STORED_CHUNK,
+} from "../../../lib/monitoring/collectors/last_hour/methods.ts";
 import { HOST_FIGURES } from "../../../lib/monitoring/collectors/host_figures.ts";
 import { RECEIVER_STATES } from "../../../lib/monitoring/collectors/receiver_states.ts";
 import { REPLACED_FILES } from "../../../lib/monitoring/collectors/replaced_files.ts";
@@ -218,6 +225,37 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     })],
     (bytes) => decodeMessage(bytes, { codec: SAVED_VALUES, what: "the saved values" }),
     (saved) => encodeMessage(SAVED_VALUES, saved),
+  ),
+  call(KEEP, { session: "s", sequence: 2, previous: 1, chunk: Uint8Array.of(1) }, true),
+  call(KEPT, { member: "a", withChunks: true }, { copy: { ageMs: 9, chunks: [Uint8Array.of(1)] } }),
+  call(HAND_OVER, { member: "a", copy: { ageMs: 9, chunks: [Uint8Array.of(1)] } }, true),
+  values(
+    "stored chunk of a last hour",
+    [encodeMessage(STORED_CHUNK, { receivedAtMs: 9, chunk: Uint8Array.of(1) })],
+    (bytes) => decodeMessage(bytes, { codec: STORED_CHUNK, what: "the chunk" }),
+    (stored) => encodeMessage(STORED_CHUNK, stored),
+  ),
+  values(
+    "chunk of a last hour",
+    [encodeMessage(CHUNK, {
+      atMs: 900,
+      marks: [{ kind: "reboot", fromMs: 5, toMs: 5 }],
+      events: [Uint8Array.of(1)],
+      checks: [{
+        ...{ schedule: "a", check: "b", severity: 3 },
+        failures: [{ kind: "failure", fromMs: 800, toMs: 900 }],
+        values: [{
+          ...{ id: 1, isCurrent: true },
+          samples: [800, 900].map((atMs) => ({ atMs, value: 1.5, followsGap: false })),
+          definition: {
+            ...{ label: "free_percent", unit: "%", thresholds: [{ level: "critical", low: 5 }] },
+            gauge: { kind: "disk", path: "/", isFree: true },
+          },
+        }],
+      }],
+    })],
+    (bytes) => decodeMessage(bytes, { codec: CHUNK, what: "the chunk" }),
+    (chunk) => encodeMessage(CHUNK, chunk),
   ),
   call(RECEIVER_STATES, {}, [{ name: "ops", kind: "webhook", queued: 0, sent: 2, failed: 1 }]),
   call(

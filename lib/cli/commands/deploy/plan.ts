@@ -26,6 +26,7 @@ import { printable } from "../../../base/printable.ts";
 import { shortenId } from "../../../operations/deployments/record.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { findSignatureRefusal } from "../../deploy/signature_refusals.ts";
+import { warnOfLongDown } from "../members/long_down.ts";
 import { isIncompleteWithout } from "../../../model/views/long_down.ts";
 
 /** Plans the command `plan`. Its `send` only runs dry runs, and changes nothing. */
@@ -53,6 +54,11 @@ export function planPreview(
       await warnOfRunning(context, compared);
       warnOfMistakes(context, compared);
       warnOfOldMembers(context, record);
+      warnOfLongDown(
+        context,
+        record.schedules.flatMap((it) => it.unreached),
+        compared.facts.members,
+      );
       if (await warnOfRefusal(context, compared, previews)) return EXIT_CODE.failed;
       return findExitCode(record, compared.facts, {
         isStrict: context.settings.strict ?? false,

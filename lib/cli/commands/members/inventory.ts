@@ -20,6 +20,7 @@ import type { CommandContext, ContextWith } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendChecks } from "../batches/send_batch.ts";
 import { findCode } from "../../../model/outcome_code.ts";
+import { warnOfLongDown } from "./long_down.ts";
 import { isIncompleteWithout } from "../../../model/views/long_down.ts";
 
 const PACKAGE = "package:";
@@ -35,6 +36,7 @@ export async function showInventory(
   const records = await readInventory(context, selected);
   printOutput(context, inventoryOutput(records, listColumns(context)));
   const unknown = records.filter(({ problem }) => problem).map(({ name }) => name);
+  warnOfLongDown(context, unknown, selected);
   return isIncompleteWithout(unknown, selected) ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }
 

@@ -16,13 +16,16 @@ import { describeUnknownName, reviewTarget } from "../../../model/views/target_r
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
+import { warnOfLongDown } from "./long_down.ts";
 
 /**
  * Shows the members that `-target` and `-nodes` select, sorted by name. Returns the exit code;
  * raises `UsageError` if a name without wildcards is not that of a member.
  */
 export async function listMembers(context: ContextOf<"list-members">): Promise<number> {
-  printOutput(context, membersOutput(await selectMembers(context)));
+  const members = await selectMembers(context);
+  printOutput(context, membersOutput(members));
+  warnOfLongDown(context, members.map(({ name }) => name), members);
   return EXIT_CODE.ok;
 }
 

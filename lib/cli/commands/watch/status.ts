@@ -43,6 +43,7 @@ import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
 import { requireKnownNames } from "../members/list_members.ts";
+import { warnOfLongDown } from "../members/long_down.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { MemberNameError, readStatus, suggestNodesFlag } from "./read_status.ts";
 import { readReplacedFiles } from "./replaced_files.ts";
@@ -123,7 +124,7 @@ export async function history(given: ContextOf<"history">): Promise<number> {
   const context = sendAhead(given, (api) => [nodes && api.members(), check && api.schedules()]);
   const found = await readTimeline(context);
   const printFiles = context.settings.showsFiles ? await readReplacedFiles(context) : () => [];
-  const { events, unanswered, more } = found;
+  const { events, unanswered, lastKnown = [], more } = found;
   // Check the names only if there are no events, since a forgotten member may still have some. Edits do not
   // count, because they are listed for any name.
   const isEmpty = events.every(({ type }) => type === "edited");
@@ -143,13 +144,20 @@ export async function history(given: ContextOf<"history">): Promise<number> {
   if (more) {
     warn(context, `only the newest events are shown: ${older}-nodes or a check can select others`);
   }
-  if (unanswered.length > 0) {
-    const names = foldNames(unanswered.map(printable)).join(", ");
-    warn(context, `the events of members that do not answer are missing: ${names}`);
-  }
-  const isIncomplete = missed.length > 0 &&
-    isIncompleteWithout(missed, await apiOf(context).members());
-  return isIncomplete ? EXIT_CODE.unanswered : EXIT_CODE.ok;
+  const warnOf = (problem: string, names: readonly string[]) => {
+    if (names.length > 0) {
+      warn(context, `${problem}: ${foldNames(names.map(printable)).join(", ")}`);
+    }
+  };
+  warnOf("only the last hour is known of members that do not answer", lastKnown);
+  warnOf(
+    "the events of members that do not answer are missing",
+    unanswered.filter((name) => !lastKnown.includes(name)),
+  );
+  if (missed.length === 0) return EXIT_CODE.ok;
+  const members = await apiOf(context).members();
+  warnOfLongDown(context, missed, members);
+  return isIncompleteWithout(missed, members) ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }
 
 /** Reads the events that the flags select. Raises `UsageError`. */

@@ -3,7 +3,8 @@
  *
  * The failure exists only in the fleet's verdict. On the member itself the check has passed, so the member
  * starts no repair and stays healthy. A difference alerts only while no change is being rolled out. A member
- * that is down or in maintenance keeps its last vote, so that its absence does not change the verdict.
+ * that is down or in maintenance keeps its last vote, so that its absence does not change the verdict. One
+ * that has been down for over a day has no vote.
  * @module
  */
 import { REASON_MAX_BYTES } from "../../../base/limits.ts";
@@ -67,7 +68,7 @@ export function findDifferences(
     const ballots = new Map(checks.map(({ name }) => [comparedKey(name), [] as Ballot[]]));
     let jobSinceS = Infinity;
     for (const member of members) {
-      if (!member.schedules.includes(info.name)) continue;
+      if (!member.schedules.includes(info.name) || member.isLongDown) continue;
       // A suspect member still counts, because most suspicions are refuted.
       const isCurrent = (!member.stale || member.state === "suspect") &&
         !member.overdue.includes(info.name);

@@ -17,6 +17,8 @@ import type {
 import { labelMemberState } from "../view/labels.ts";
 import { describeJobs, dueCount } from "./due.ts";
 import { describeExpired } from "../view/expired.ts";
+import { describeLongDown } from "../long_down.ts";
+import { describeGauges, lastKnownRecord } from "../records/last_known_records.ts";
 import { foldNames } from "../name_list.ts";
 import type { AnsweredNode } from "../node_results.ts";
 import { type Finding, findingsOf } from "../outcomes.ts";
@@ -177,11 +179,23 @@ export function resultsOf(
   schedules: readonly ScheduleInfo[],
   { passing = true }: { passing?: boolean } = {},
 ): StatusResult[] {
-  return plainResults(member, schedules, passing).map((each) => {
+  return withLastValues(plainResults(member, schedules, passing), member).map((each) => {
     const { schedule, result } = each;
     if (!passing || isSuccess(result.outcome)) return each;
     const description = checkOf(schedules, schedule, result.check)?.description;
     return description === undefined ? each : { ...each, result: { ...result, description } };
+  });
+}
+
+/** A summary has no measured values, but the copy of a member that is down has. */
+function withLastValues(results: StatusResult[], { lastKnown }: MemberStatus): StatusResult[] {
+  if (!lastKnown?.values.length) return results;
+  const values = new Map(
+    lastKnown.values.map((it) => [`${it.schedule}/${it.check}`, it.performance]),
+  );
+  return results.map((each) => {
+    const performance = values.get(`${each.schedule}/${each.result.check}`);
+    return performance ? { ...each, result: { ...each.result, performance } } : each;
   });
 }
 
@@ -368,6 +382,11 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, style: Note
   const held = silences.filter(({ kind }) => kind !== "accept").map(style.silence);
   return [
     ...gaps,
+    ...members.flatMap(({ name, lastKnown }) => {
+      const gauges = lastKnown && describeGauges(lastKnownRecord(lastKnown));
+      return gauges ? `last known of ${name}: ${gauges}` : [];
+    }),
+    ...describeLongDown(members.filter(({ isLongDown }) => isLongDown).map(({ name }) => name)),
     ...others,
     ...schedules.flatMap(stageNotes),
     ...schedules.flatMap(scheduleNotes),

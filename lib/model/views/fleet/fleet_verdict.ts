@@ -9,6 +9,7 @@
  *   member's own results, so they start no repair.
  * - A member that is down counts toward `-fail-when` only for the checks that failed on it. In maintenance,
  *   it counts with its last results.
+ * - A member that has been down for over a day counts toward neither `-fail-when`, `-alert-when` nor `same`.
  * - Shutting down one failing member does not end the incident of another member.
  * @module
  */
@@ -63,10 +64,8 @@ export interface Threshold {
    * pass of one failing member does not end the incident of another.
    */
   readonly isBelow: boolean;
-  /**
-   * Whether an alert may start, given the number of members whose failure has lasted and is not suppressed.
-   */
-  mayBegin(due: number): boolean;
+  /** Whether an alert may start, given the members whose failure has lasted and is not suppressed. */
+  mayBegin(due: readonly { readonly node: string }[]): boolean;
 }
 
 /** The verdict on a status. */
@@ -147,13 +146,17 @@ function judgeSchedule(
 ): Map<string, CheckVerdict> {
   const { name: schedule, alertWhen, failWhen } = info;
   const targeted = all.filter(({ schedules }) => schedules.includes(schedule));
-  const members = targeted.filter(({ state }) => state !== "left");
+  // Without a threshold nothing is counted, and the last known failure of any member keeps its alert open.
+  const longDown = alertWhen || failWhen ? targeted.filter(({ isLongDown }) => isLongDown) : [];
+  const uncounted = new Set(longDown.map(({ name }) => name));
+  const counted = targeted.filter(({ name }) => !uncounted.has(name));
+  const members = counted.filter(({ state }) => state !== "left");
   const awaited = members.filter((member) => awaitsFirstRun(member, schedule)).length;
   const hasUnknown = Boolean(info.paused) &&
     members.some((each) => isUp(each) && !each.runs.some((run) => run.schedule === schedule));
-  const tallies = failWhen && tallyFailures(info, targeted, isInMaintenance);
-  const found = findFailures(info, members);
-  const left = targeted.filter(({ state }) => state === "left");
+  const tallies = failWhen && tallyFailures(info, counted, isInMaintenance);
+  const found = findFailures(info, targeted.filter(({ state }) => state !== "left"));
+  const left = counted.filter(({ state }) => state === "left");
   const foundOnLeft = findFailures(info, left);
   const passedOnce = members.flatMap(({ stale, runs }) =>
     stale ? [] : runs.find((run) => run.schedule === schedule && run.firstPasses) ?? []
@@ -166,7 +169,8 @@ function judgeSchedule(
       tally === undefined || reaches(count, failWhen, tally.total + further);
     const recovering = passedOnce.filter((run) => awaitsSecondPass(run, check)).length;
     const judge = (severity: Severity): Threshold => {
-      const counts = ({ finding }: MemberFinding) => severity === "warning" || isGrave(finding);
+      const counts = ({ member, finding }: MemberFinding) =>
+        !uncounted.has(member.name) && (severity === "warning" || isGrave(finding));
       // Without `-alert-when`, one affected member is enough, so there is no need to count.
       const count = alertWhen ? ofCheck.filter(counts).length : Number(ofCheck.some(counts));
       const holdsWith = (gone: readonly MemberFinding[], presumedFailing = 0, lucky = 0) => {
@@ -187,7 +191,11 @@ function judgeSchedule(
         staysOpen,
         isBelow: !staysOpen && !holdsWith(gone, awaited, recovering),
         mayBegin: (due) =>
-          reaches(due, alertWhen, members.length) && fails(tally?.lasting[severity] ?? 0),
+          reaches(
+            due.filter(({ node }) => !uncounted.has(node)).length,
+            alertWhen,
+            members.length,
+          ) && fails(tally?.lasting[severity] ?? 0),
       };
     };
     const explain = (severity: Severity) => {

@@ -24,6 +24,7 @@ import {
   withRepairs,
 } from "../fleet/fleet_report.ts";
 import { outcomeRecord, reportRecord } from "./json_records.ts";
+import { type LastKnownRecord, lastKnownRecord } from "./last_known_records.ts";
 import type { Integer, OutcomeRecord, Time } from "./json_types.ts";
 import { type ScheduleInfo, scheduleOn } from "../schedule_model.ts";
 import type { ReceiverState } from "../receiver_model.ts";
@@ -103,6 +104,13 @@ export interface MemberStatusRecord {
    * the others.
    */
   readonly heard_at?: Time;
+  /**
+   * What other members know of a member that is down. Its `results` then have its last known values. A status has
+   * it for at least the ten selected members that went down last.
+   */
+  readonly last_known?: LastKnownRecord;
+  /** True if the member has been down for over a day, and counts in neither `-alert-when`, `-fail-when` nor `same`. */
+  readonly long_down?: true;
   /** The schedules that target the member. */
   readonly schedules: readonly string[];
   /** The schedules that the member has not run on time. Absent if there are none, or if `stale` is true. */
@@ -239,6 +247,8 @@ export interface HistoryRecord {
   readonly events: readonly HistoryEventRecord[];
   /** The selected members that did not respond, so that their events are missing. */
   readonly unanswered: readonly string[];
+  /** The members in `unanswered` of which the events of their last hour are included. Absent if there are none. */
+  readonly last_known?: readonly string[];
   /** Whether older events were left out. */
   readonly more: boolean;
   /** Present if `more` is true. Pass it as `until` to get the next page of older events. */
@@ -280,9 +290,11 @@ export function statusLines({ nodes, problems }: StatusRecord): object[] {
 }
 
 /** The document of a history. */
-export function historyRecord({ events, unanswered, more }: History<TimelineEvent>): HistoryRecord {
+export function historyRecord(history: History<TimelineEvent>): HistoryRecord {
+  const { events, unanswered, lastKnown, more } = history;
+  const known = lastKnown && { last_known: lastKnown };
   const next = more && events[0] && { next_until: isoTime(events[0].atMs) };
-  return { events: events.map(eventRecord), unanswered, more, ...next };
+  return { events: events.map(eventRecord), unanswered, ...known, more, ...next };
 }
 
 /**
@@ -315,6 +327,8 @@ export function memberStatusRecord(
     version,
     too_old: isTooOld(member) || undefined,
     heard_at: heardAtMs === undefined ? undefined : isoTime(heardAtMs),
+    ...(member.lastKnown && { last_known: lastKnownRecord(member.lastKnown) }),
+    ...(member.isLongDown && { long_down: true }),
     schedules: member.schedules,
     overdue: ifAny(overdue),
     waiting: ifAny(listAwaited(member, due)),

@@ -30,6 +30,18 @@ export interface GraphsRecord {
   readonly unanswered: readonly string[];
   /** The members whose release cannot answer this request. */
   readonly too_old: readonly string[];
+  /**
+   * The members in `unanswered` whose lines come from the copy that other members keep of their last hour. Absent
+   * if there are none.
+   */
+  readonly last_known?: readonly LastKnownLinesRecord[];
+}
+
+/** A member whose lines are only its last known ones. */
+export interface LastKnownLinesRecord {
+  readonly node: string;
+  /** When the member last added to the copy. */
+  readonly at: Time;
 }
 
 /** One measured value. */
@@ -47,8 +59,10 @@ export interface GraphRecord {
 /** One measured value on one member. */
 export interface GraphLineRecord {
   readonly node: string;
-  /** Whether the last run has measured the value. */
+  /** Whether the last run has measured the value. False for a member that does not answer. */
   readonly current: boolean;
+  /** True if the member does not answer, and the line is that of its last hour. */
+  readonly last_known?: true;
   readonly thresholds: readonly ThresholdRecord[];
   /** The oldest first. Between two segments is a gap. */
   readonly segments: readonly GraphSegmentRecord[];

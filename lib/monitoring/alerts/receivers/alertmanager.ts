@@ -17,6 +17,7 @@ import type { Severity } from "../../../model/check.ts";
 import { type ClusterName, withoutMentions } from "../text/notification.ts";
 import { ALERT_KINDS } from "../kinds.ts";
 import type { Endpoint } from "../receiver_settings.ts";
+import { describeLastKnown } from "../text/failed_members.ts";
 import { describeMembers, groupReasons, makeLink, summarizeAlert } from "../text/wording.ts";
 
 const PREFIX = "gossipcheck_";
@@ -24,7 +25,7 @@ const PREFIX = "gossipcheck_";
 const NAMED_MEMBERS_MAX = 50;
 
 /** An alert of the status, or only its subject if the status no longer has it. */
-type About = AlertSubject & Partial<Alert>;
+type About = AlertSubject & Partial<Alert> & Pick<AlertNews, "last_known">;
 
 type Labels = Readonly<Record<string, string | undefined>>;
 
@@ -175,7 +176,7 @@ function makeLabels(
 function makeAnnotations(news: AlertNews, node?: string): Labels {
   return {
     summary: withoutMentions(summarizeAlert({ ...news, node })),
-    description: withoutMentions(describeMembers(news)),
+    description: withoutMentions([describeMembers(news), ...describeLastKnown(news)].join("; ")),
     ...(news.description && { check_description: withoutMentions(news.description) }),
     // A `startsAt` in the past would end Alertmanager's `group_wait` at the first member.
     ...(news.started_at && { started_at: news.started_at }),

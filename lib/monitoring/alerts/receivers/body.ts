@@ -36,6 +36,7 @@ export const OPTIONAL_FIELDS: {
     recurring: false,
     flapping: false,
     minority: false,
+    last_known: [],
     past: [],
     over: false,
     ended_at: "",

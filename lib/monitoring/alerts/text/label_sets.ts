@@ -22,6 +22,7 @@ import {
 } from "../receivers/alertmanager.ts";
 import type { ClusterName } from "./notification.ts";
 import { END_TEXTS } from "./wording.ts";
+import { listLastKnown } from "./failed_members.ts";
 
 /** Maximum alerts of single members for one schedule and severity. Further members share an alert. */
 export const MEMBER_ALERTS_MAX = 5_000;
@@ -169,8 +170,9 @@ class FiringSetBuilder {
           continue;
         }
       }
+      const failed = subject.kind === "member_failed" && this.#members.get(node);
       const set = previous && keepsLabels(previous, posted) ? previous : memberAlert(
-        about,
+        failed ? { ...about, ...listLastKnown([failed]) } : about,
         { ...incident, severity, untilMs },
         this.#readTagLabels(node),
         cluster,

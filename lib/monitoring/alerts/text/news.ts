@@ -6,6 +6,7 @@ import { andMore, countFitting } from "../../../base/lists.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { withUntoldLines } from "../../../model/log_reason.ts";
 import { NAMED_MEMBERS_MAX } from "../../../model/views/fleet/headline.ts";
+import type { MemberStatus } from "../../../model/views/fleet_model.ts";
 import { sortNames } from "../../../model/views/name_list.ts";
 import { type AlertNews, findWorst, type Incident, pickSubject } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
@@ -14,6 +15,7 @@ import { isOwed } from "../log/deliveries.ts";
 import { type DueMessage, findEndMs, isFlapping, listOpen } from "../log/due_messages.ts";
 import { hasFlappingCheck } from "../log/flapping.ts";
 import type { Observation } from "../observe/observation.ts";
+import { listLastKnown } from "./failed_members.ts";
 import { END_TEXTS, groupReasons, makeLink, type Named } from "./wording.ts";
 
 /** The room for the names of unlisted alerts, so that a reason is not cut. */
@@ -48,6 +50,8 @@ export function describeMessage(due: DueMessage, observation: Observation): Aler
     ...(open.some(hasFlappingCheck) && { flapping: true as const }),
     ...(subject.kind === "member_failed" && open.length > 0 && isInMinority(observation) &&
       { minority: true as const }),
+    ...(subject.kind === "member_failed" && open.length > 0 &&
+      listLastKnown(findMembers(listed, observation))),
     reasons: subject.kind === "deploy" && listed.length > 0
       ? listDeployments(listed)
       : describeReasons(told, listed),
@@ -148,6 +152,11 @@ function describePast(
       ...closed.filter(({ record }) => record.reason === group.reason).map(lasted),
     ),
   }));
+}
+
+function findMembers(listed: readonly Named[], { status }: Observation): MemberStatus[] {
+  const names = new Set(listed.map(({ node }) => node));
+  return status.members.filter(({ name }) => names.has(name));
 }
 
 /** Whether the sender cannot reach half of the members that should run. */

@@ -9,6 +9,7 @@ import { createHash } from "node:crypto";
 import { truncateUtf8, utf8Length } from "../../../base/utf8.ts";
 import type { AlertNews, MailNotification, Notification } from "../alert.ts";
 import { type Receiver, TEXT_MIN_BYTES } from "../receiver_settings.ts";
+import { describeLastKnown } from "./failed_members.ts";
 import {
   describeAlerts,
   describeEarlierEnds,
@@ -62,8 +63,8 @@ export function composeNotification(
   { cluster, receiver, sender, wallMs }: NotificationHeader,
 ): Notification {
   // Exclude these fields from the id, because another sender may have a different start time or web UI URL.
-  // `brief`, `flapping` and `minority` are no part of the id in any release.
-  const shared = alerts.map(({ minority: _minority, ...news }) => news).map((
+  // `brief`, `flapping`, `minority` and `last_known` are no part of the id in any release.
+  const shared = alerts.map(({ minority: _minority, last_known: _known, ...news }) => news).map((
     { started_at: _at, ended_at: _end, url: _url, description: _text, flapping: _flaps, ...news },
   ) => ({ ...news, reasons: news.reasons.map(({ brief: _brief, ...group }) => group) }));
   const identity = JSON.stringify([cluster.id, cluster.name, receiver.name, serial, shared]);
@@ -128,7 +129,9 @@ export function listForms(full: Notification, textBytes = Infinity): Notificatio
     alerts: brief,
     text: renderText(brief, full, Math.min(textBytes, SHORT_TEXT_BYTES)),
   };
-  const bare = brief.map(({ title: _title, description: _description, ...news }) => ({
+  const bare = brief.map((
+    { title: _title, description: _description, last_known: _known, ...news },
+  ) => ({
     ...news,
     reasons: news.reasons.map((each) => ({ ...each, reason: each.brief ?? "…" })),
     ...(news.past && { past: news.past.map((each) => ({ ...each, reason: "…" })) }),
@@ -197,6 +200,7 @@ function renderText(
           renderDetails(news, detailBytes),
         ].filter(Boolean).join(": "),
         ...news.minority ? [describeMinority(sender)] : [],
+        ...advised.includes(news) ? describeLastKnown(news).map((line) => `  ${line}`) : [],
         ...advised.includes(news) ? listAdvice(news, (text) => cut(text, detailBytes)) : [],
         ...describeFolded(folded.get(news)!),
       ]);

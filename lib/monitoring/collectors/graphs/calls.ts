@@ -19,6 +19,7 @@ import {
 } from "../../../base/msgpack_codec.ts";
 import { serveAsDelegate } from "../../../gossip/transport/delegated_calls.ts";
 import type { Method, PeerCalls } from "../../../gossip/transport/peer_calls.ts";
+import type { Gauge } from "../../../model/gauge.ts";
 import { SCHEDULE_NAME } from "../../../model/schedule_codec.ts";
 import { computeMargin, type ValueThreshold } from "../../../model/thresholds.ts";
 import { RETENTION_MS } from "./graph_clock.ts";
@@ -32,8 +33,9 @@ import { LABEL_MAX_BYTES, type StoredValue, type ValueStore } from "./value_stor
 /** Maximum number of values whose samples one call reads. */
 export const GRAPHS_PER_PAGE = 12;
 /** Maximum number of thresholds of a value. */
-const THRESHOLDS_MAX = 8;
-const DESCRIPTION_MAX_BYTES = 255;
+export const THRESHOLDS_MAX = 8;
+/** Maximum size of the description of a value. */
+export const DESCRIPTION_MAX_BYTES = 255;
 
 /** How far a request reaches back. */
 export interface GraphSpan {
@@ -48,6 +50,7 @@ export interface GraphedCheckSpan extends GraphedCheck, GraphSpan {}
 export interface ValueMeaning {
   readonly thresholds: readonly ValueThreshold[];
   readonly description?: string | undefined;
+  readonly gauge?: Gauge | undefined;
 }
 
 /** A `TimeMark` with ages in place of times. */
@@ -60,7 +63,8 @@ const CHECK = { schedule: SCHEDULE_NAME, check: text({ max: CHECK_NAME_MAX_BYTES
 const SPAN = { spanMs: trailing(count(RETENTION_MS)) };
 const NAME = { label: text({ max: LABEL_MAX_BYTES }), unit: text({ max: LABEL_MAX_BYTES }) };
 const AGE = count(2 ** 32);
-const THRESHOLD = row<ValueThreshold>({
+/** The encoding of a threshold. */
+export const THRESHOLD = row<ValueThreshold>({
   level: oneOf(["warning", "critical"]),
   low: optional(number),
   high: optional(number),
@@ -186,6 +190,21 @@ export interface ServedValues {
   ) => ((value: StoredValue) => ValueMeaning) | undefined;
 }
 
+/** The part of a `FailureMargin` that follows from the values of a check. */
+export function computeFailureMargin(
+  values: readonly Pick<StoredValue, "latest" | "thresholds">[],
+): Pick<FailureMargin, "hasValues" | "margin" | "latest"> {
+  const current = values.filter(({ latest }) => latest !== undefined);
+  const margins = current.flatMap(({ latest, thresholds }) =>
+    computeMargin(latest!, thresholds) ?? []
+  );
+  return {
+    hasValues: values.length > 0,
+    margin: margins.length > 0 ? Math.min(...margins) : undefined,
+    latest: current[0]?.latest,
+  };
+}
+
 /** Answers other members. */
 export function serveValues(
   calls: PeerCalls,
@@ -206,18 +225,7 @@ export function serveValues(
   };
   calls.serve(MARGIN, (request) => {
     const { severity = 0, values, isFull = false, hasLongLabel } = read(request);
-    const current = values.filter(({ latest }) => latest !== undefined);
-    const margins = current.flatMap(({ latest, thresholds }) =>
-      computeMargin(latest!, thresholds) ?? []
-    );
-    return {
-      hasValues: values.length > 0,
-      isFull,
-      severity,
-      margin: margins.length > 0 ? Math.min(...margins) : undefined,
-      latest: current[0]?.latest,
-      hasLongLabel,
-    };
+    return { ...computeFailureMargin(values), isFull, severity, hasLongLabel };
   });
   serveAsDelegate(calls, MARGIN);
   calls.serve(VALUES, (request) => {

@@ -3,7 +3,8 @@
  * of their values, and then those for the samples and marks of one page of graphs. The graphs of a member are
  * those of its checks, one after the other.
  *
- * Members send ages and not times, so the lines fit together even if the clocks differ.
+ * Members send ages and not times, so the lines fit together even if the clocks differ. For a member that does not
+ * answer, the copy of its last hour answers instead.
  * @module
  */
 import type { Clock } from "../../../base/platform/runtime.ts";
@@ -19,6 +20,7 @@ import type {
   GraphsRecord,
 } from "../../../model/views/records/graph_records.ts";
 import { isoTime } from "../../../model/views/text/times.ts";
+import type { LastHourReader } from "../last_hour/last_hour.ts";
 import type { FleetPeer } from "../members.ts";
 import {
   type FailureMargin,
@@ -30,6 +32,7 @@ import {
   type MemberValue,
   VALUES,
 } from "./calls.ts";
+import { CopiedAnswers } from "./copied_answers.ts";
 import { encodeValueName, type GraphedCheck, type ValueName } from "./value_index.ts";
 
 /** Maximum number of members in the graphs of a check. */
@@ -53,6 +56,8 @@ export interface GraphsGatherer {
   readonly clock: Pick<Clock, "wallMs">;
   /** The members that the schedule targets. */
   readonly members: readonly Pick<FleetPeer, "name" | "state" | "unsupported">[];
+  /** Default: there are no copies. */
+  readonly readLastHours?: LastHourReader;
 }
 
 /** The values of one member, and the Unix time at which they have arrived. */
@@ -60,6 +65,7 @@ interface ReceivedValues {
   readonly node: string;
   readonly values: readonly MemberValue[];
   readonly atMs: number;
+  readonly isLastKnown?: true;
 }
 
 /**
@@ -67,16 +73,27 @@ interface ReceivedValues {
  * is not.
  */
 export async function gatherGraphs(
-  query: GraphedCheck & GraphsPage & { readonly limit?: number },
+  query: GraphedCheck & GraphsPage & { readonly limit?: number; readonly ignoresPeriod?: boolean },
   gatherer: GraphsGatherer,
 ): Promise<GraphsRecord> {
   const { schedule, check, period, offset, limit = GRAPHS_PER_PAGE } = query;
   const { calls, clock } = gatherer;
   const request = { schedule, check, spanMs: findSpanMs(period) };
   const { margins, failures } = await gatherMargins(request, gatherer);
+  const sinceMs = query.ignoresPeriod ? -Infinity : clock.wallMs() - request.spanMs;
+  const copies = await readCopies(failures, sinceMs, gatherer);
+  for (const [node, copy] of copies) {
+    const margin = copy.readMargin(request);
+    if (margin.hasValues) margins.set(node, margin);
+  }
   const ranked = [...margins].filter(([, { hasValues }]) => hasValues).sort(compareMargins);
   const readValues = async (nodes: readonly string[], sampled: readonly ValueName[]) => {
     const all = await Promise.all(nodes.map(async (node): Promise<ReceivedValues[]> => {
+      const copy = copies.get(node);
+      if (copy !== undefined) {
+        const values = copy.readValues({ ...request, sampled });
+        return [{ node, values, atMs: copy.atMs, isLastKnown: true }];
+      }
       const result = await calls.call(node, VALUES, { ...request, sampled });
       if (result.ok) return [{ node, values: result.response, atMs: Math.floor(clock.wallMs()) }];
       failures.set(node, result.failure);
@@ -90,10 +107,11 @@ export async function gatherGraphs(
   const asked = listed.map(({ node }) => node);
   const [received, marked] = await Promise.all([
     readValues(asked, page),
-    Promise.all(asked.map((node) => readMarks(node, request, gatherer))),
+    Promise.all(asked.map((node) => readMarks(node, request, gatherer, copies.get(node)))),
   ]);
   for (const { node, isAnswered } of marked) if (!isAnswered) failures.set(node, "unanswered");
-  const shown = received.filter(({ node }) => !failures.has(node));
+  const isShown = (node: string) => copies.has(node) || !failures.has(node);
+  const shown = received.filter(({ node }) => isShown(node));
   const select = <T>(all: ReadonlyMap<string, T>, isSelected: (each: T) => boolean) =>
     sortNames([...all].filter(([, each]) => isSelected(each)).map(([node]) => node));
   return {
@@ -107,7 +125,7 @@ export async function gatherGraphs(
     })),
     total: names.length,
     nodes: shown.map(({ node }) => node),
-    marks: marked.flatMap(({ node, marks }) => failures.has(node) ? [] : marks),
+    marks: marked.flatMap(({ node, marks }) => isShown(node) ? marks : []),
     left_out: Math.max(0, ranked.length - LINES_MAX),
     no_values: select(margins, (it) => !it.hasValues && !it.isFull && !it.hasLongLabel),
     full: select(margins, ({ isFull }) => isFull),
@@ -115,10 +133,32 @@ export async function gatherGraphs(
     not_stored: marked.filter((it) => it.isAnswered && !it.isStored).map(({ node }) => node),
     unanswered: select(failures, (failure) => failure === "unanswered"),
     too_old: select(failures, (failure) => failure === "unsupported"),
+    ...listLastKnown(shown.filter(({ isLastKnown }) => isLastKnown)),
   };
 }
 
-/** One page of the graphs of the only member of `gatherer`, check by check. */
+function listLastKnown(
+  copies: readonly Pick<ReceivedValues, "node" | "atMs">[],
+): Pick<GraphsRecord, "last_known"> {
+  if (copies.length === 0) return {};
+  return { last_known: copies.map(({ node, atMs }) => ({ node, at: isoTime(atMs) })) };
+}
+
+/** The copies of the members that have not answered, from `sinceMs` on. */
+async function readCopies(
+  failures: ReadonlyMap<string, CallFailure>,
+  sinceMs: number,
+  { readLastHours }: GraphsGatherer,
+): Promise<Map<string, CopiedAnswers>> {
+  const names = [...failures].filter(([, it]) => it === "unanswered").map(([node]) => node);
+  const hours = names.length > 0 ? await readLastHours?.(names, { sinceMs }) : undefined;
+  return new Map([...hours ?? []].map(([node, hour]) => [node, new CopiedAnswers(hour, sinceMs)]));
+}
+
+/**
+ * One page of the graphs of the only member of `gatherer`, check by check. If it does not answer, they show its
+ * last hour, however long ago that was.
+ */
 export async function gatherMemberGraphs(
   { period, offset }: GraphsPage,
   gatherer: GraphsGatherer,
@@ -129,13 +169,22 @@ export async function gatherMemberGraphs(
   const result = failure === undefined
     ? await calls.call(name, MEASURING, { spanMs: findSpanMs(period) })
     : { ok: false as const, failure };
+  const failures = new Map(result.ok ? [] : [[name, result.failure]]);
+  const copy = (await readCopies(failures, -Infinity, gatherer)).get(name);
+  // The member is not asked again for each of its checks.
+  const source: GraphsGatherer = copy
+    ? { ...gatherer, members: [{ name, state: "dead" }] }
+    : gatherer;
+  const ignoresPeriod = copy !== undefined;
   const requests: Promise<GraphsRecord>[] = [];
   let total = 0;
-  for (const { values, ...check } of result.ok ? result.response : []) {
+  for (const { values, ...check } of result.ok ? result.response : copy?.listMeasuring() ?? []) {
     const start = Math.max(0, offset - total);
     const limit = Math.min(values, offset + GRAPHS_PER_PAGE - total) - start;
     if (limit > 0) {
-      requests.push(gatherGraphs({ ...check, period, offset: start, limit }, gatherer));
+      requests.push(
+        gatherGraphs({ ...check, period, offset: start, limit, ignoresPeriod }, source),
+      );
     }
     total += values;
   }
@@ -160,6 +209,9 @@ export async function gatherMemberGraphs(
     not_stored: join(({ not_stored }) => not_stored),
     unanswered: result.ok ? join((it) => it.unanswered) : nameIf(result.failure === "unanswered"),
     too_old: nameIf(!result.ok && result.failure === "unsupported"),
+    ...copy && total > 0
+      ? listLastKnown([{ node: name, atMs: copy.atMs }])
+      : { last_known: parts.find((part) => part.last_known)?.last_known },
   };
 }
 
@@ -177,17 +229,20 @@ async function readMarks(
   node: string,
   request: GraphedCheckSpan,
   { calls, clock }: GraphsGatherer,
+  copy: CopiedAnswers | undefined,
 ): Promise<{ node: string; isAnswered: boolean; isStored: boolean; marks: GraphMarkRecord[] }> {
-  const result = await calls.call(node, MARKS, request);
+  const result = copy
+    ? { ok: true as const, response: copy.readMarks(request) }
+    : await calls.call(node, MARKS, request);
   if (!result.ok) return { node, isAnswered: false, isStored: false, marks: [] };
-  const atMs = Math.floor(clock.wallMs());
+  const atMs = copy?.atMs ?? Math.floor(clock.wallMs());
   const { schedule, check } = request;
   const marks = result.response.marks.map((mark) => ({
     node,
     kind: mark.kind,
     from_ms: atMs - mark.fromAgeMs,
     to_ms: atMs - mark.toAgeMs,
-    ...mark.kind === "failure" && mark.toAgeMs === 0 && { ongoing: true as const },
+    ...mark.kind === "failure" && mark.toAgeMs === 0 && !copy && { ongoing: true as const },
     ...mark.count && { count: mark.count },
     ...mark.kind === "failure" ? { schedule, check } : { schedule: mark.schedule },
   }));
@@ -259,14 +314,15 @@ function findValue(values: readonly MemberValue[], name: ValueName): MemberValue
 }
 
 function buildLine(
-  { node, values, atMs }: ReceivedValues,
+  { node, values, atMs, isLastKnown }: ReceivedValues,
   name: ValueName,
 ): GraphLineRecord | undefined {
   const value = findValue(values, name);
   if (value === undefined || value.segments.length === 0) return undefined;
   return {
     node,
-    current: value.isCurrent,
+    current: value.isCurrent && !isLastKnown,
+    ...isLastKnown && { last_known: true },
     thresholds: value.thresholds.map(({ isInverted, ...ends }) => ({
       ...ends,
       inverted: isInverted,

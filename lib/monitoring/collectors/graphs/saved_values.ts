@@ -59,7 +59,14 @@ export function unpackSamples(packed: Uint8Array, at = "samples"): Sample[] {
   return samples;
 }
 
-const MARKS = list(row<TimeMark>({
+/** The encoding of samples. */
+export const SAMPLES = mapped<readonly Sample[], Uint8Array>(bytes({ max: Infinity }), {
+  write: packSamples,
+  read: unpackSamples,
+});
+
+/** The encoding of marks. */
+export const TIME_MARKS = list(row<TimeMark>({
   kind: oneOf(MARK_KINDS),
   fromMs: number,
   toMs: number,
@@ -76,17 +83,14 @@ const SAVED_CHECK = row({
   ranMs: number,
   run: count(),
   measuringRun: count(),
-  failures: MARKS,
+  failures: TIME_MARKS,
   /** A value that has new samples. */
   values: list(row({
     id: count(),
     key: text({ max: TEXT_MAX_BYTES }),
     ranges: text({ max: TEXT_MAX_BYTES }),
     run: count(),
-    samples: mapped<readonly Sample[], Uint8Array>(bytes({ max: Infinity }), {
-      write: packSamples,
-      read: unpackSamples,
-    }),
+    samples: SAMPLES,
   })),
 });
 
@@ -105,7 +109,7 @@ export const SAVED_VALUES = row({
   bootId: optional(text({ max: TEXT_MAX_BYTES })),
   /** The id of the next new value. */
   nextId: count(),
-  marks: MARKS,
+  marks: TIME_MARKS,
   droppedIds: list(count()),
   checks: list(SAVED_CHECK),
 });

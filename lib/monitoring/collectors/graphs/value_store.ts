@@ -81,9 +81,12 @@ export class ValueStore {
     this.#index.watcher = watcher;
   }
 
-  /** Adds the values of a result. A line has a gap if its last sample is more than `gapMs` old. */
-  record(schedule: string, { check, outcome, performance }: CheckResult, gapMs: number): void {
-    if (performance === undefined && !this.#index.findCheck({ schedule, check })) return;
+  /**
+   * Adds the values of a result. A line has a gap if its last sample is more than `gapMs` old. Returns false if the
+   * check has never measured anything.
+   */
+  record(schedule: string, { check, outcome, performance }: CheckResult, gapMs: number): boolean {
+    if (performance === undefined && !this.#index.findCheck({ schedule, check })) return false;
     const entry = this.#index.openCheck({ schedule, check });
     const nowMs = this.clock.read();
     const severity = SEVERITIES[outcome.status] ?? 0;
@@ -102,6 +105,7 @@ export class ValueStore {
     entry.hasLongLabel = false;
     this.#addSamples(entry, performance ?? "", isInTime);
     this.#index.watcher.onChange();
+    return true;
   }
 
   /** Marks the present time in all graphs of this member. */

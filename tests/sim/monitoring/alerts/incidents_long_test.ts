@@ -238,7 +238,10 @@ Deno.test("a host that was cut off does not report the others when it returns", 
   world.partition([n2]);
   world.web.reachable = (from) => from !== "n2";
   const lost = await world.after(3 * MINUTE);
-  assertEquals(lost, ["[CRITICAL] n2 has failed"]);
+  assertEquals(lost.map((line) => line.replace(/ at .*/, "")), [
+    "[CRITICAL] n2 has failed",
+    "  n2 was last heard of",
+  ]);
   world.heal();
   world.web.reachable = () => true;
   assertEquals(await world.after(3 * MINUTE), [

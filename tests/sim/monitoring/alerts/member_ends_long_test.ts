@@ -93,7 +93,10 @@ Deno.test("only a sender that reaches at most half of the members says who misse
   await world.pass(3 * MINUTE);
   const last = (isCutOff) =>
     world.web.notifications.findLast(({ sender }) => (sender === "n2") === isCutOff);
-  assertMatch(last(true).text, /n0, n1 have failed .*\n {2}as seen from n2, .* may be split$/);
-  assertMatch(last(false).text, /n2 has failed \(cluster \w+\)$/);
+  assertMatch(last(true).text, /n0, n1 have failed .*\n {2}as seen from n2, .* may be split$/m);
+  assertMatch(
+    last(false).text,
+    /n2 has failed \(cluster \w+\)\n {2}n2 was last heard of at .* UTC$/,
+  );
   assertEquals([true, false].map((it) => last(it).alerts[0].minority), [true, undefined]);
 });

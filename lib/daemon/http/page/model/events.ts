@@ -120,7 +120,7 @@ export interface ProblemSpan {
  */
 export function periodsOf(
   events: readonly HistoryEventRecord[],
-  members: readonly Pick<MemberStatusRecord, "node" | "results" | "stale">[],
+  members: readonly Pick<MemberStatusRecord, "node" | "results" | "stale" | "last_known">[],
 ): ProblemSpan[] {
   const periods: ProblemSpan[] = [];
   /** By member and subject: the open period, or undefined after its end. */
@@ -160,11 +160,16 @@ export function periodsOf(
     const isDeploy = event.deployment !== undefined;
     periods.push({ node, subject, tone, fromMs: atMs, toMs: atMs, isDeploy });
   }
-  for (const { node, results, stale } of members) {
-    for (const result of stale ? [] : results) {
+  for (const { node, results, stale, last_known: known } of members) {
+    for (const result of stale && !known ? [] : results) {
       const subject = `${result.schedule}/${result.check}`;
       if (succeeded(result) || result.since === undefined || !isNew(node, subject)) continue;
       change(node, subject, { tone: outcomeTone(result), atMs: Date.parse(result.since) });
+    }
+    // Nothing is known of the checks of a member after it was last heard of.
+    for (const period of known ? periods : []) {
+      if (period.node !== node || period.subject === "" || period.toMs < Infinity) continue;
+      period.toMs = Math.max(period.fromMs, Date.parse(known!.heard_at));
     }
   }
   return periods;

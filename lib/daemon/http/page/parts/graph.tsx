@@ -65,6 +65,8 @@ interface Selection {
 
 /** What the graphs of a card have in common, so that they can be read together. */
 export interface SharedAxes extends Pick<PlotInput, "times" | "labelLength" | "fitLabels"> {
+  /** The time of the response. The axis of a member that is down ends earlier. */
+  readonly nowMs: number;
   /** The time that is selected in any of them. */
   readonly cursorMs: number | undefined;
   readonly moveCursor: (atMs: number | undefined) => void;
@@ -82,7 +84,7 @@ interface GraphInput extends Pick<PlotInput, "graph" | "marks" | "colors"> {
 export function Graph(
   { graph, marks: allMarks, colors, axes, absent, ofMember }: GraphInput,
 ): VNode {
-  const { times: [, toMs], cursorMs, moveCursor } = axes;
+  const { nowMs, cursorMs, moveCursor } = axes;
   const axis = useMemo(() => findValueAxis(graph), [graph]);
   const marks = useMemo(() => selectMarks(allMarks, graph), [graph, allMarks]);
   const input: PlotInput = { ...axes, graph, axis, marks, colors };
@@ -108,13 +110,18 @@ export function Graph(
   };
   const readValue = (line: GraphLineRecord) => {
     if (cursorMs !== undefined) return findSampleAt(line, cursorMs);
-    return line.current ? findSampleAt(line, line.segments.at(-1)!.times_ms.at(-1)!) : undefined;
+    if (!line.current && !line.last_known) return undefined;
+    return findSampleAt(line, line.segments.at(-1)!.times_ms.at(-1)!);
   };
   const entries = [
     ...graph.lines.map((line) => ({ node: line.node, sample: readValue(line), lack: "no value" })),
     ...absent.map((node) => ({ node, sample: undefined, lack: "no answer" })),
   ].sort((a, b) => compareNaturally(a.node, b.node));
-  const widths = absent.length > 0 ? [...latest, "no answer"] : latest;
+  const lastKnown = graph.lines.filter((line) => line.last_known).map(({ node }) => node);
+  const widths = [
+    ...latest.map((text, index) => graph.lines[index]!.last_known ? `${text}, last known` : text),
+    ...absent.length > 0 ? ["no answer"] : [],
+  ];
   return (
     <figure class="graph">
       <figcaption class="inline">
@@ -155,18 +162,19 @@ export function Graph(
         <div ref={element} />
         <div role="status">
           {plot && cursorMs !== undefined && (
-            <Cursor {...{ plot, input, selected }} atMs={cursorMs} />
+            <Cursor {...{ plot, input, selected, nowMs }} atMs={cursorMs} />
           )}
         </div>
       </div>
       <ul class="graph-legend" style={{ "--value-width": `${widestPx(widths)}px` }}>
         {entries.map(({ node, sample, lack }) => (
-          <li key={node} title={sample && `At ${clockText(sample.atMs, toMs)}`}>
+          <li key={node} title={sample && `At ${clockText(sample.atMs, nowMs)}`}>
             <span class="swatch" style={{ "--tone": colors.get(node) }} />
             <a class="one-line" href={href({ view: "members", name: node })}>
               {node}
             </a>
             <b>{sample ? formatValue(sample.value, graph.unit) : lack}</b>
+            {lastKnown.includes(node) && <span class="muted one-line">last known</span>}
           </li>
         ))}
       </ul>
@@ -197,10 +205,11 @@ function usePlot(element: { current: HTMLElement | null }, input: PlotInput): UP
 
 /** A line at the selected time. The graph with the selection also has the exact value, and the marks there. */
 function Cursor(
-  { plot, input: { graph, axis: { scale }, marks, colors, times }, atMs, selected }: {
+  { plot, input: { graph, axis: { scale }, marks, colors, times }, atMs, nowMs, selected }: {
     plot: UPlot;
     input: PlotInput;
     atMs: number;
+    nowMs: number;
     selected: Selection | undefined;
   },
 ): VNode {
@@ -231,11 +240,9 @@ function Cursor(
           <p>
             {sample && `${sample.node}: `}
             <b>{sample ? describeValue(sample.value, graph.unit) : "No value"}</b>{" "}
-            <span class="muted">at {clockText(atMs, times[1])}</span>
+            <span class="muted">at {clockText(atMs, nowMs)}</span>
           </p>
-          {describeMarksAt(marks, { atMs, slackMs, nowMs: times[1] }).map((line) => (
-            <p key={line}>{line}</p>
-          ))}
+          {describeMarksAt(marks, { atMs, slackMs, nowMs }).map((line) => <p key={line}>{line}</p>)}
         </div>
       )}
     </div>

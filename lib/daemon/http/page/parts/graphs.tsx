@@ -118,6 +118,9 @@ function GraphsCard(input: CardInput & GraphsSource & { ofMember: boolean }): VN
                 <Absent key={node} node={node} color={colors.get(node)} last={members.get(node)} />
               )}
             </Some>
+            {record.last_known?.map(({ node, at }) => (
+              <LastKnownLines key={node} {...{ node, at }} color={colors.get(node)} />
+            ))}
             <Plots
               key={period}
               {...{ source, record, colors, ofMember, problems }}
@@ -144,7 +147,20 @@ function useColors(
   }, [JSON.stringify(shown)]);
 }
 
-/** A member that does not answer. Its values are on its own disk. */
+/** A member that does not answer, and whose lines come from the copy of its last hour. */
+function LastKnownLines(
+  { node, at, color }: { node: string; at: string; color: string | undefined },
+): VNode {
+  return (
+    <p class="no-answer">
+      {color && <span class="swatch" style={{ "--tone": color }} />}{" "}
+      <a href={href({ view: "members", name: node })}>{node}</a> <b>does not answer.</b>{" "}
+      Its lines are last known: its last hour, until <Clock at={at} />.
+    </p>
+  );
+}
+
+/** A member that does not answer, and of which no copy has values for the period. */
 function Absent(
   { node, color, last }: { node: string; color: string | undefined; last: LastResult | undefined },
 ): VNode {
@@ -178,10 +194,13 @@ function Plots(
   const [laterStartMs, setLaterStartMs] = useState<Record<number, number>>({});
   const [labelLength, setLabelLength] = useState(LABEL_LENGTH_MIN);
   const [cursorMs, setCursorMs] = useState<number>();
-  const toMs = Date.parse(record.at);
+  const nowMs = Date.parse(record.at);
+  // The last hour of a member that has been down for days would be too narrow to read.
+  const toMs = Date.parse((input.ofMember && record.last_known?.[0]?.at) || record.at);
   const startMs = Math.min(findStartMs(record.graphs), ...Object.values(laterStartMs));
   const axes: SharedAxes = {
     times: [Math.min(startMs, toMs - SPAN_MIN_MS), toMs],
+    nowMs,
     labelLength,
     fitLabels: (length) => setLabelLength((most) => Math.max(most, length)),
     cursorMs,
@@ -190,7 +209,7 @@ function Plots(
   const onStart = (offset: number, atMs: number) =>
     setLaterStartMs((all) => ({ ...all, [offset]: atMs }));
   const notes = [
-    ...startMs < Infinity ? [`Values since ${clockText(startMs, toMs)}.`] : [],
+    ...startMs < Infinity ? [`Values since ${clockText(startMs, nowMs)}.`] : [],
     ...listGraphNotes(record, { isLong: isLong(input.source.query) }),
   ];
   return (
@@ -255,7 +274,7 @@ function NextPage(input: PageInput): VNode {
 
 /** The key to the marks, which opens to their list, the newest first. A member's later pages add only failures. */
 function MarkList(
-  { marks, onlyFailures, axes: { times: [fromMs, toMs] } }: {
+  { marks, onlyFailures, axes: { times: [fromMs], nowMs } }: {
     onlyFailures: boolean;
     marks: readonly ShownMark[];
     axes: SharedAxes;
@@ -280,10 +299,10 @@ function MarkList(
         </summary>
         <div class="lines">
           <Some of={shown} first={10}>
-            {(mark) => <p key={JSON.stringify(mark)}>{describeMarks([mark], toMs)}</p>}
+            {(mark) => <p key={JSON.stringify(mark)}>{describeMarks([mark], nowMs)}</p>}
           </Some>
         </div>
       </details>
     );
-  }, [marks, fromMs, toMs]);
+  }, [marks, fromMs, nowMs]);
 }

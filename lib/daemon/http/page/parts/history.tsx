@@ -131,9 +131,15 @@ export function Gaps(
     view?: string;
   },
 ): VNode {
-  const unanswered = history.unanswered.filter((node) => only?.has(node) ?? true);
+  const { unanswered = [], known = [] } = Object.groupBy(
+    history.unanswered.filter((node) => only?.has(node) ?? true),
+    (node) => history.last_known?.includes(node) ? "known" : "unanswered",
+  );
   return (
     <>
+      {known.length > 0 && (
+        <Caution>Only the last hour is known of members that are down: {listText(known)}.</Caution>
+      )}
       {unanswered.length > 0 && (
         <Caution>The events of members that are down are missing: {listText(unanswered)}.</Caution>
       )}

@@ -37,6 +37,7 @@ import { Action } from "../parts/actions.tsx";
 import { Changes } from "../parts/changes.tsx";
 import { MemberGraphs } from "../parts/graphs.tsx";
 import { ChangesBefore, Events, Gaps, Range, Timeline, useHistory } from "../parts/history.tsx";
+import { LastKnown } from "../parts/last_known.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
 import {
   Card,
@@ -96,6 +97,7 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
         {({ member, status }) => (
           <>
             {cautionsOf(member, status).map((line) => <Caution key={line}>{line}</Caution>)}
+            {status && <LastKnown member={status} />}
             {status?.drain && <Drain member={status} />}
             <div class="columns">
               <div class="stack">

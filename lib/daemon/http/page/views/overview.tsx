@@ -18,6 +18,7 @@ import { href, type PageQuery, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
 import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
+import { describeLongDown } from "../../../../model/views/long_down.ts";
 import { describeExpired } from "../../../../model/views/view/expired.ts";
 import {
   absences,
@@ -108,9 +109,10 @@ export function Overview({ route }: { route: Route }): VNode {
               {schedules.length === 0
                 ? <FirstSchedule />
                 : problems.map((line) => <Caution key={line}>Incomplete: {line}.</Caution>)}
-              {describeExpired(status.expired_members).map((line) => (
-                <Caution key={line}>Members {line}.</Caution>
-              ))}
+              {[
+                ...describeLongDown(status.nodes.flatMap((it) => it.long_down ? it.node : [])),
+                ...describeExpired(status.expired_members),
+              ].map((line) => <Caution key={line}>Members {line}.</Caution>)}
               {status.notices?.map(describeNotice).map((line) => (
                 <Caution key={line}>Setup: {line}.</Caution>
               ))}
