@@ -179,7 +179,10 @@ Deno.test({ name: "selections and times in Chromium", ignore: !hasChromium() }, 
     const plot = page.locator(".plot").first();
     await plot.focus();
     const { height: headerPx } = await page.locator("header").boundingBox();
-    await page.evaluate((px) => scrollBy(0, px), (await plot.boundingBox()).y - headerPx);
+    await page.evaluate(
+      (px) => globalThis.scrollBy(0, px),
+      (await plot.boundingBox()).y - headerPx,
+    );
     await page.keyboard.press("End");
     assertLessOrEqual(headerPx - 1, (await page.locator(".readout").boundingBox()).y);
     await press(page, "Silence");
