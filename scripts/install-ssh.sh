@@ -209,11 +209,13 @@ install_build() {
 
 # send_secrets: gives the new member on $host the secrets and receivers of its tags
 send_secrets() {
-  name=$(as_root 'gcheck list-members -output jsonl' </dev/null 2>/dev/null |
+  # If root has run "gcheck connect" there, its default cluster would lead to another member.
+  own='XDG_CONFIG_HOME=/nonexistent gcheck'
+  name=$(as_root "$own list-members -output jsonl" </dev/null 2>/dev/null |
     sed -n '/"self":true/s/^{"name":"\([A-Za-z0-9][A-Za-z0-9._-]*\)".*/\1/p' | head -n 1)
   [ -n "$name" ] || return 0
   # This succeeds if the member lacks nothing, or the cluster needs no signature.
-  if as_root "gcheck secret send -nodes $name" </dev/null >/dev/null 2>&1; then return; fi
+  if as_root "$own secret send -nodes $name" </dev/null >/dev/null 2>&1; then return; fi
   # The cluster of "gcheck connect" has the signing key. It may be another cluster, so MEMBER is the server.
   saved=${XDG_CONFIG_HOME:-${HOME:-}/.config}/gossipcheck/default-cluster
   cluster=${GOSSIPCHECK_CLUSTER:-$(cat "$saved" 2>/dev/null || :)}
