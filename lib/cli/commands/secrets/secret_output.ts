@@ -11,6 +11,7 @@ import {
   secretMemberRecord,
   secretRecord,
 } from "../../../model/views/records/secret_records.ts";
+import { describeLongDown } from "../../../model/views/long_down.ts";
 import {
   describeLoss,
   describeSecretMembers,
@@ -90,6 +91,7 @@ export function secretChangeText(shown: ShownChange, options: TextOptions): stri
     (names) => formatNames(names, options),
     options,
   );
+  details.push(...describeLongDown(members.flatMap((it) => it.isLongDown ? it.node : [])));
   if (losing.length > 0) {
     details.push(
       `${formatNames(losing, options)}: no longer in the target; ${dryRun ? "would" : "will"} ` +
