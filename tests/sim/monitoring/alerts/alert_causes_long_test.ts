@@ -136,7 +136,9 @@ Deno.test("a sender that loses its place after a partition hands over its alerts
   await world.pass(MINUTE);
   lone.fix("disk");
   world.heal();
-  await world.pass(20_000);
+  const isSender = () => lone.daemon.notifier.listSenders().get("ops").includes(name);
+  for (let seconds = 0; seconds < 60 && isSender(); seconds++) await world.pass(1_000);
+  await world.pass(2_000);
   lone.kill();
   assertEquals(ofDisk(await world.after(2 * MINUTE)), [
     `[RESOLVED] base/disk no longer fails on ${name}`,
