@@ -53,7 +53,7 @@ import { Stores } from "./stores.ts";
 import { startWatching } from "./watching.ts";
 import type { Artifacts } from "../operations/artifacts/artifacts.ts";
 import { Notices } from "./notices.ts";
-import { ClusterReceivers } from "./receivers.ts";
+import { ClusterReceivers, listSharedNames } from "./receivers.ts";
 
 /** What a daemon needs before it has opened anything. */
 type StartOptions = Pick<Resources, "settings" | "runtime">;
@@ -229,6 +229,7 @@ export class Daemon {
       schedules,
       silences: () => holds.list(),
       deploymentEnds: () => deployments.listEnds(),
+      listSharedNames: () => listSharedNames(stores.secrets.receivers),
       forgotten: () => [...core.forgotten.names, ...core.renamed.names],
       forgetAfterMs: core.forgetAfterMs,
       bootId: runtime.machine?.bootId,

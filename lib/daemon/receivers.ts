@@ -12,7 +12,11 @@ import { TimerSet } from "../base/platform/timer_set.ts";
 import { ENTRY_NAME } from "../gossip/replication/entry.ts";
 import type { Method } from "../gossip/transport/peer_calls.ts";
 import type { Target } from "../model/target.ts";
-import { describeSecretMember, type SecretInfo } from "../model/views/secret_model.ts";
+import {
+  findUnusedReceiver,
+  groupSecretMembers,
+  type SecretInfo,
+} from "../model/views/secret_model.ts";
 import type { NoticeRecord } from "../model/views/view/notices.ts";
 import type { Notifier, NotifySettings, ReceiverTest } from "../monitoring/alerts/notifier.ts";
 import { SENDERS_MAX } from "../monitoring/alerts/send/senders.ts";
@@ -55,6 +59,11 @@ interface UsedReceiver {
   readonly settings: SharedSettings;
   /** When this member will stop using it, if it is outdated. */
   readonly untilMs?: number | undefined;
+}
+
+/** The names of the receivers that are set, without the heartbeat. */
+export function listSharedNames({ map }: StoredReceivers): string[] {
+  return map.entries().flatMap(({ key, value }) => value && key !== HEARTBEAT_NAME ? key : []);
 }
 
 /** The receivers of one daemon: those of its configuration, and those of the cluster. */
@@ -104,13 +113,14 @@ export class ClusterReceivers {
     return tests.flat();
   }
 
-  /** The notices about receivers that are on too few members, and about selected members that lack one. */
+  /** The notices about receivers that are on no or too few members, and about selected members that lack one. */
   async gatherNotices(target?: Target): Promise<NoticeRecord[]> {
-    const [scarce, incomplete] = await Promise.all([
+    const [unused, scarce, incomplete] = await Promise.all([
+      this.#findUnused(),
       this.#findScarce(),
       this.#stored.survey.findIncomplete(target),
     ]);
-    return [...scarce, ...incomplete.flatMap(describeMissing)];
+    return [...unused, ...scarce, ...incomplete.flatMap(describeMissing)];
   }
 
   /** Ends its timers. */
@@ -166,6 +176,15 @@ export class ClusterReceivers {
     return (tested.ok && tested.response) || { name, kind, error: `no result from ${holder}` };
   }
 
+  /** A new receiver has no sender for some seconds, so the members are asked before there is a notice. */
+  async #findUnused(): Promise<NoticeRecord[]> {
+    const names = this.#notifier.listWithoutSenders();
+    if (names.length === 0) return [];
+    const all = await this.#stored.survey.list(undefined, ANSWER_MS);
+    return all.filter(({ name }) => names.includes(name))
+      .flatMap((receiver) => findUnusedReceiver(receiver) ?? []);
+  }
+
   /**
    * A list of senders is full if three members have the receiver. It takes some seconds to fill, so other
    * members are asked before there is a notice.
@@ -205,11 +224,12 @@ export class ClusterReceivers {
 
 function describeMissing(receiver: SecretInfo): NoticeRecord[] {
   const { name } = receiver;
-  const lacking = receiver.members.filter(({ state }) => ["lacking", "refused"].includes(state));
-  const groups = Map.groupBy(lacking, (member) => describeSecretMember(member, receiver)!);
-  return Array.from(groups, ([remedy, same]) => ({
+  const groups = groupSecretMembers(receiver, {
+    isShown: ({ state }) => state === "lacking" || state === "refused",
+  });
+  return Array.from(groups, ([remedy, members]) => ({
     type: "receiver_missing",
-    members: same.map(({ node }) => node),
+    members,
     name,
     problem: `receiver ${name} is not up to date`,
     remedy,

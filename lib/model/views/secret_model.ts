@@ -9,6 +9,7 @@ import { TARGET, type Target } from "../target.ts";
 import { describeNames } from "./name_list.ts";
 import { timeText } from "./text/times.ts";
 import { DOWN } from "./view/labels.ts";
+import type { NoticeRecord } from "./view/notices.ts";
 import {
   boolean,
   count,
@@ -125,11 +126,43 @@ function adviseSending(secret: SecretInfo): string {
   return `${verb} "gcheck ${step}${isSigned ? " -sign KEYFILE" : ""}"`;
 }
 
+/** Which members of a secret to describe, and how. */
+export interface SecretMemberOptions {
+  readonly terminal?: boolean | undefined;
+  /** Default: all members. */
+  readonly isShown?: (member: SecretMember) => boolean;
+  /** Set if no value was just sent. A member that is down then probably has it, and gets no advice. */
+  readonly isListing?: boolean;
+}
+
+/** The notice about a receiver that no member uses; undefined for any other receiver, and for a secret. */
+export function findUnusedReceiver(secret: SecretInfo): NoticeRecord | undefined {
+  const { name, isReceiver, target, members, isSigned } = secret;
+  const isUsed = members.some(({ state }) => state === "held" || state === "own_file");
+  if (!isReceiver || !target || isUsed) return undefined;
+  const sign = isSigned ? " -sign KEYFILE" : "";
+  return {
+    type: "receiver_unused",
+    members: [],
+    name,
+    problem: `receiver ${name} gets nothing, since no member that is up uses it`,
+    remedy: `give it to members with "gcheck notify set FILE -nodes NAMES${sign}", ` +
+      `or run "gcheck notify remove ${name}${sign}"`,
+  };
+}
+
+/** Whether a member that is up has the current value, and so can pass it on. */
+function isHeld({ members, version: current }: SecretInfo): boolean {
+  return members.some(({ state, version }) =>
+    state === "held" || ((state === "own_file" || state === "outside") && version === current)
+  );
+}
+
 /** Describes a member's problem with a secret, to follow its name. Undefined if there is no problem. */
-export function describeSecretMember(
+function describeSecretMember(
   { state, version, reason, untilMs }: SecretMember,
   secret: SecretInfo,
-  terminal = false,
+  { terminal, isListing, hasHolder }: SecretMemberOptions & { readonly hasHolder: boolean },
 ): string | undefined {
   const unreached = terminal ? DOWN : "unreached";
   const left = terminal ? "left" : "stopped";
@@ -146,7 +179,7 @@ export function describeSecretMember(
       return `lacks version ${secret.stagedVersion ?? secret.version}${
         reason ? `: ${reason}` : ""
       }${uses}; ` +
-        `to send it, ${secret.signer && !reason ? PASSING_ON : adviseSending(secret)}`;
+        `to send it, ${secret.signer && hasHolder && !reason ? PASSING_ON : adviseSending(secret)}`;
     case "refused":
       return `refused${secret.target ? "" : " the removal"}: ${reason}${uses}`;
     case "outside":
@@ -155,36 +188,52 @@ export function describeSecretMember(
     case "replaced":
       return "a newer change replaces it";
     case "unreached":
-    case "left":
-      return `${state === "left" ? left : unreached}; when it returns, ${describeReturn(secret)}`;
+    case "left": {
+      const label = state === "left" ? left : unreached;
+      if (isListing && secret.target) return label;
+      return `${label}; when it returns, ${describeReturn(secret, hasHolder)}`;
+    }
     case "too_old":
       if (!secret.isReceiver) return TOO_OLD;
       return `needs an upgrade to ${firstReleaseWith("sharedReceivers")}; then ${
-        describeReturn(secret)
+        describeReturn(secret, hasHolder)
       }`;
   }
 }
 
 /** How a member that is down catches up. Members that require signatures pass on no values unasked. */
-function describeReturn(secret: SecretInfo): string {
+function describeReturn(secret: SecretInfo, hasHolder: boolean): string {
   if (!secret.target) return "it deletes its value";
+  if (!hasHolder) return `${adviseSending(secret)} if it lacks the value`;
   if (secret.signer === undefined) return "it gets the value from the other members";
   return `${PASSING_ON} if it lacks the value`;
+}
+
+/** The names of the members that have a problem with a secret, by its description. */
+export function groupSecretMembers(
+  secret: SecretInfo,
+  options: SecretMemberOptions,
+): Map<string, string[]> {
+  const known = { ...options, hasHolder: isHeld(secret) };
+  const groups = Map.groupBy(
+    secret.members.filter(options.isShown ?? (() => true)),
+    (member) => describeSecretMember(member, secret, known),
+  );
+  return new Map(
+    groups.entries().flatMap(([text, members]) =>
+      text === undefined ? [] : [[text, members.map(({ node }) => node)]]
+    ),
+  );
 }
 
 /** Lines such as `web-3: lacks version 2`. Members with the same problem share a line. */
 export function describeSecretMembers(
   secret: SecretInfo,
   formatNames: (names: readonly string[]) => string,
-  { terminal }: { readonly terminal?: boolean | undefined } = {},
+  options: SecretMemberOptions = {},
 ): string[] {
-  const groups = Map.groupBy(
-    secret.members,
-    (member) => describeSecretMember(member, secret, terminal),
-  );
-  return [...groups].flatMap(([text, members]) =>
-    text === undefined ? [] : `${formatNames(members.map(({ node }) => node))}: ${text}`
-  );
+  const groups = groupSecretMembers(secret, options);
+  return Array.from(groups, ([text, names]) => `${formatNames(names)}: ${text}`);
 }
 
 /** The line about a value that was lost after a partition; none if there is no such value. */
@@ -201,13 +250,11 @@ export function describeLoss(secret: SecretInfo): string[] {
 
 /** The lines in the status about a lost value, and about live members that lack the newest value. */
 export function describeGaps(secret: SecretInfo): string[] {
-  const members = secret.members.filter(({ state }) =>
-    state === "lacking" || state === "refused" || state === "too_old"
-  );
   const gaps = describeSecretMembers(
-    { ...secret, members },
+    secret,
     (names) =>
       `secret ${secret.name} on ${describeNames(names, { maxColumns: NAMES_MAX_COLUMNS })}`,
+    { isShown: ({ state }) => state === "lacking" || state === "refused" || state === "too_old" },
   );
   return [...describeLoss(secret), ...gaps];
 }

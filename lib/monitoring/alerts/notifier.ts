@@ -103,6 +103,8 @@ export interface NotifierOptions extends Runtime, ObserverOptions {
   readonly lag: Pick<Lag, "lastFreezeEndMs" | "suspendClock">;
   readonly host: Host;
   readonly records: OpenRecords;
+  /** The names of the receivers of `gcheck notify set`, whether or not this node has them. */
+  readonly listSharedNames: () => readonly string[];
   readonly fleet: ObservedFleet & { setReceivers(receivers: readonly ReceiverState[]): void };
 }
 
@@ -213,6 +215,13 @@ export class Notifier {
       names.map((
         name,
       ) => [name, withLost ? this.#senders.listKnown(name) : this.#senders.listUp(name)]),
+    );
+  }
+
+  /** The receivers of `gcheck notify set` that this node lacks, and that have no sender, not even a failed one. */
+  listWithoutSenders(): string[] {
+    return this.#options.listSharedNames().filter((name) =>
+      !this.#channels.has(name) && this.#senders.listKnown(name).length === 0
     );
   }
 
@@ -434,7 +443,8 @@ export class Notifier {
   /** Why the cluster cannot alert. */
   #obstacle(observed: Observation | undefined): string | undefined {
     if (observed === undefined) return "the status of the fleet is not available";
-    const orphan = this.#senders.orphans().find((key) => key !== HEARTBEAT);
+    const orphan = this.#senders.orphans().find((key) => key !== HEARTBEAT) ??
+      this.listWithoutSenders()[0];
     if (orphan !== undefined) return `no member with the receiver ${orphan} is up`;
     const down = this.receivers().find(({ error }) => error)?.name ?? observed.downReceivers[0];
     return down && `the receiver ${down} is down`;

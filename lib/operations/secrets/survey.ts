@@ -183,14 +183,16 @@ export class SecretSurvey {
   /**
    * Lists the secrets with those selected members that may need something. Members that were complete are not
    * asked again until something changes. Members that are down are left out, because the status shows them anyway.
+   * For each secret, one member of its target that was not asked is listed as a holder, for the advice.
    */
   async findIncomplete(selection: Target = {}): Promise<SecretInfo[]> {
     const entries = this.#entries();
     const complete = this.#complete;
     if (entries.length === 0) return [];
     const targets = entries.map((entry) => readSecretDefinition(entry)?.target ?? {});
-    const members = this.#members().filter((member) =>
-      member.state === "alive" && !complete.has(member.name) && matchesTarget(selection, member) &&
+    const alive = this.#members().filter(({ state }) => state === "alive");
+    const members = alive.filter((member) =>
+      !complete.has(member.name) && matchesTarget(selection, member) &&
       targets.some((target) => matchesTarget(target, member))
     );
     const question = { entries, members, answers: new Map<string, Answer>() };
@@ -204,7 +206,17 @@ export class SecretSurvey {
       return holdings;
     });
     await within(asking, STATUS_WAIT_MS, this.#options.timers);
-    return this.#describe(question);
+    if (members.every(({ name }) => complete.has(name))) return this.#describe(question);
+    const asked = new Set(members);
+    const holders = new Set(
+      targets.flatMap((target) =>
+        alive.find((member) => !asked.has(member) && matchesTarget(target, member)) ?? []
+      ),
+    );
+    for (const { name } of holders) {
+      question.answers.set(name, entries.map(() => ({ state: "held" })));
+    }
+    return this.#describe({ ...question, members: [...members, ...holders] });
   }
 
   /** Asks one holder after another, until the members themselves say that they have the value. */

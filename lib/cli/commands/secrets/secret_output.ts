@@ -15,6 +15,7 @@ import { describeLongDown } from "../../../model/views/long_down.ts";
 import {
   describeLoss,
   describeSecretMembers,
+  findUnusedReceiver,
   nameSecret,
   OUTSIDE_MS,
   type SecretInfo,
@@ -23,6 +24,7 @@ import {
 import { plural } from "../../../model/views/text/counts.ts";
 import { table, type TextOptions } from "../../../model/views/text/table.ts";
 import { proseText } from "../../../model/views/text/wrap.ts";
+import { describeNotice } from "../../../model/views/view/notices.ts";
 import type { SecretKind } from "../../../operations/secrets/entry.ts";
 import type { Output } from "../../output.ts";
 import type { SecretChange } from "./secret_plan.ts";
@@ -54,6 +56,7 @@ export function secretsOutput(
       ].map((text) => ({ text: printable(text) }));
     });
     const notes = secrets.flatMap((secret) => [
+      ...[findUnusedReceiver(secret) ?? []].flat().map(describeNotice),
       ...describeLoss(secret),
       ...secret.stagedVersion
         ? [`${secret.name}: a deploy has staged version ${secret.stagedVersion}`]
@@ -61,7 +64,7 @@ export function secretsOutput(
       ...describeSecretMembers(
         secret,
         (names) => `${secret.name} on ${formatNames(names, options)}`,
-        options,
+        { terminal: options.terminal, isListing: true },
       ),
     ]);
     return table(["NAME", "VERSION", "TARGET", "HELD", "BY"], { ...options, rows }) +
@@ -87,9 +90,9 @@ export function secretChangeText(shown: ShownChange, options: TextOptions): stri
     !losing.includes(node) && !(change === "skipped" && state === "unreached");
   const members = dryRun && change !== "skipped" && change !== "resent" ? [] : secret.members;
   const details = describeSecretMembers(
-    { ...secret, members: members.filter(isShown) },
+    { ...secret, members },
     (names) => formatNames(names, options),
-    options,
+    { terminal: options.terminal, isShown },
   );
   details.push(...describeLongDown(members.flatMap((it) => it.isLongDown ? it.node : [])));
   if (losing.length > 0) {

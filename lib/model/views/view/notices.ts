@@ -17,6 +17,7 @@ export interface NoticeRecord {
    * - `token_without_paths`: a `check` token was created without `-paths`. It names no members.
    * - `few_senders`: only they have a receiver, and they are fewer than three.
    * - `receiver_missing`: they lack the newest version of a receiver of `gcheck notify set`.
+   * - `receiver_unused`: no member that is up uses a receiver of `gcheck notify set`. It names no members.
    * - `omitted`: they have further notices.
    */
   readonly type: string;

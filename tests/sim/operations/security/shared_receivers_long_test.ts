@@ -87,6 +87,49 @@ Deno.test("a local receiver wins, a target stays, and status names a receiver on
   await must(db, "notify set b.json", { ...second, status: 1 });
 });
 
+Deno.test("a receiver whose only member is forgotten has a notice, and stops the heartbeat", async () => {
+  using world = await start(undefined, ["web", "web", "web"]);
+  const [n0, , n2] = world.daemons;
+  const countBeats = async () => {
+    const before = world.web.beats.length;
+    await world.pass(70_000);
+    return world.web.beats.length - before;
+  };
+  await must(n0, "notify set h.json", { input: { heartbeat: HEARTBEAT } });
+  await must(n0, "notify set a.json -nodes n2", ALERTS);
+  assertNotMatch((await listAllNotices(n0)).join(), /unused/);
+  await world.pass(10_000);
+  n2.kill();
+  await world.pass(60_000);
+  await must(n0, "forget n2");
+  assertEquals(await countBeats(), 0);
+  assertEquals(await listAllNotices(n0), ["receiver_unused "]);
+  for (const line of ["status", "notify list"]) {
+    assertMatch((await run(n0, line)).text, /receiver ops gets nothing.*notify set FILE -nodes/);
+  }
+  await must(n0, "notify set a.json -nodes *", ALERTS);
+  assertEquals([await countBeats() > 0, await listAllNotices(n0)], [true, []]);
+});
+
+Deno.test("secret send is advised only if a member lacks a value that another one has", async () => {
+  using world = await start("ada", ["db", "web"]);
+  const [n0, n1] = world.daemons;
+  await must(n0, "secret set api -target role=web -sign ada", { text: "of web" });
+  await must(n0, "notify set a.json -target role=web -sign ada", ALERTS);
+  await join(world, "ada", "web");
+  const read = async (line: string) => (await run(n0, line)).text;
+  for (const line of ["status", "status", "status -nodes n2", "notify list", "secret list"]) {
+    assertMatch(await read(line), /to send it, run "gcheck secret send/);
+    assertNotMatch(await read(line), /to send it, repeat/);
+  }
+  n1.kill();
+  await world.pass(60_000);
+  for (const line of ["status", "notify list", "secret list"]) {
+    assertMatch(await read(line), /to send it, repeat "gcheck (notify|secret) set/);
+    assertNotMatch(await read(line), /secret send/);
+  }
+});
+
 Deno.test("notify set sends nothing of a file with a mistake", async () => {
   using world = await start(undefined, ["web"]);
   for (
