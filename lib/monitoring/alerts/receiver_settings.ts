@@ -137,8 +137,14 @@ export function parseReceivers(json: string): readonly Receiver[] {
     throw new UsageError('expected a list such as [{"name": "ops", "webhook": "https://…"}]');
   }
   return limitedReceivers(
-    items.map((item, index) => withSource(`receiver ${index + 1}`, () => parseReceiver(item))),
+    items.map((item, index) => withSource(nameItem(item, index), () => parseReceiver(item))),
   );
+}
+
+/** Names an item of `notify` in a message: `receiver ops`, or `receiver 2` if it has no valid name. */
+export function nameItem(item: Item | null, index: number): string {
+  const name = item?.name;
+  return `receiver ${typeof name === "string" && RECEIVER_NAME.test(name) ? name : index + 1}`;
 }
 
 /** The receivers. Raises `UsageError` if they are too many, or two have one name. */
@@ -193,15 +199,15 @@ function parseReceiver(item: Item): Receiver {
     ...("ca_file" in item && { caFile: field(item, "ca_file", parseCaFile) }),
     ...("match" in item && { match: withSource("match", () => parseMatch(item.match)) }),
     ...("after" in item && { afterMs: parseAfter(item) }),
-    ...("deploys" in item && field(item, "deploys", isSummary) && { summarizesDeploys: true }),
+    ...("deploys" in item && plainField(item, "deploys", isSummary) && { summarizesDeploys: true }),
     ...("error_line" in item && { getsErrorLines: parseSwitch(item, "error_line") }),
     ...("split" in item && { split: parseSwitch(item, "split") }),
     ...("per_member" in item && { perMember: parsePerMember(item), split: true }),
     ...("text_limit" in item && { textBytes: parseTextLimit(item.text_limit) }),
-    ...("timeout" in item && { timeoutMs: field(item, "timeout", parseTimeout) }),
+    ...("timeout" in item && { timeoutMs: plainField(item, "timeout", parseTimeout) }),
     name: field(item, "name", parseName),
-    severity: "severity" in item ? field(item, "severity", parseSeverity) : "warning",
-    repeatMs: "repeat" in item ? field(item, "repeat", parseRepeat) : REPEAT_DEFAULT_MS,
+    severity: "severity" in item ? plainField(item, "severity", parseSeverity) : "warning",
+    repeatMs: "repeat" in item ? plainField(item, "repeat", parseRepeat) : REPEAT_DEFAULT_MS,
   };
 }
 
@@ -322,8 +328,19 @@ function parseTextLimit(value: unknown): number {
 function field<T>(item: Item, key: string, parse: (text: string) => T): T {
   const value = item[key];
   if (value === undefined) throw new UsageError(`${key} is missing`);
-  if (typeof value !== "string" || value === "") throw new UsageError(`${key}: expected a string`);
+  if (value === "" || value === null) {
+    throw new UsageError(`${key}: expected a string, but it is empty`);
+  }
+  if (typeof value !== "string") {
+    throw new UsageError(`${key}: expected a string: put it in quotes`);
+  }
   return withSource(key, () => parse(value));
+}
+
+/** A field that is not secret. `parse` also gets a value of another type, so that it says what is expected. */
+function plainField<T>(item: Item, key: string, parse: (text: string) => T): T {
+  const value = item[key];
+  return withSource(key, () => parse(typeof value === "string" ? value : JSON.stringify(value)));
 }
 
 function parseName(text: string): string {

@@ -21,7 +21,12 @@ Deno.test("a bad receiver is refused without its secrets", () => {
   const cases: [unknown, string][] = [
     [HOOK, "expected a list"],
     [[null], "expected a list"],
-    [[{ name: "a" }], "receiver 1: expected exactly one of the keys webhook,"],
+    [[{ name: "a" }], "receiver a: expected exactly one of the keys webhook,"],
+    [[HOOK, { ...HOOK, name: "hidden/" }], "receiver 2: name: expected up to 64"],
+    [[{ ...HOOK, repeat: 0 }], 'repeat: bad value "0": expected 1s or more, or never'],
+    [[{ ...HOOK, repeat: 3600 }], "expected 1s or more, or never"],
+    [[{ ...HOOK, timeout: 30 }], "expected a duration from 1s to 2m"],
+    [[{ ...HOOK, token: 123 }], "token: expected a string: put it in quotes"],
     [[{ ...HOOK, command: "hidden" }], "exactly one"],
     [[{ webhook: HOOK.webhook }], "name is missing"],
     [[HOOK, HOOK], "two receivers have the name ops"],

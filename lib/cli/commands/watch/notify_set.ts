@@ -7,6 +7,7 @@ import { shownPath } from "../../../base/paths.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
 import { parseReceiverFile } from "../../../daemon/config/receiver_file.ts";
 import type { Target } from "../../../model/target.ts";
+import { HEARTBEAT_NAME } from "../../../monitoring/alerts/shared_receivers.ts";
 import {
   isSecretName,
   readSecretDefinition,
@@ -63,8 +64,16 @@ export async function setReceivers(context: Context, path: string): Promise<numb
   const kept = others.length === 0
     ? ""
     : `not in the file, and still set: ${others.join(", ")}; see "gcheck notify remove NAME"\n`;
+  // Alertmanager gets the open alerts every minute.
+  const hasChanged = shown.some(({ isSame, secret: { name } }) =>
+    isSame === false && name !== HEARTBEAT_NAME &&
+    !("alertmanager" in JSON.parse(values.get(name)!))
+  );
+  const hint = hasChanged
+    ? "a changed receiver does not get the open alerts again; for that, give it a new name\n"
+    : "";
   printOutput(context, {
-    text: () => tests.map((test) => `test of ${describeTest(test)}`).join("") + kept,
+    text: () => tests.map((test) => `test of ${describeTest(test)}`).join("") + hint + kept,
     document: { changes: shown.map(secretChangeRecord), receivers: tests, unlisted: others },
   });
   for (const warning of replies[0]?.warnings ?? []) warn(context, warning);

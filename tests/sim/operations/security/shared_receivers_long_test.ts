@@ -130,6 +130,26 @@ Deno.test("secret send is advised only if a member lacks a value that another on
   }
 });
 
+Deno.test("an open alert goes to a new receiver even if acknowledged, and not to a new URL", async () => {
+  using world = await start(undefined, ["web"]);
+  const [n0] = world.daemons;
+  const set = async (...notify: object[]) => {
+    const { stdout } = await must(n0, "notify set a.json", { input: { notify } });
+    const before = world.web.requests.length;
+    await world.pass(90_000);
+    const paths = world.web.requests.slice(before).map(({ path }) => path);
+    return [stdout.includes("does not get the open alerts again"), paths];
+  };
+  const at = (name: string, path: string) => ({ name, webhook: `http://receiver.test/${path}` });
+  await n0.addSchedule("base", "-every 10s", { site: { type: "file_exists", path: "/none" } });
+  assertEquals(await set(at("ops", "old")), [false, ["/old"]]);
+  assertEquals(await set(at("ops", "new")), [true, []]);
+  await must(n0, "ack base/site -for 1h -comment known");
+  await world.pass(30_000);
+  const pager = { ...at("pager", "pager"), after: "10s" };
+  assertEquals(await set(at("chat", "chat"), pager), [false, ["/chat"]]);
+});
+
 Deno.test("notify set sends nothing of a file with a mistake", async () => {
   using world = await start(undefined, ["web"]);
   for (
@@ -140,13 +160,24 @@ Deno.test("notify set sends nothing of a file with a mistake", async () => {
       "unknown setting": { notify: [OPS], peers: ["a"] },
       "heartbeat is missing": { notify: [OPS], "heartbeat-proxy": "http://proxy" },
       "absolute path": { heartbeat: HEARTBEAT, "heartbeat-ca-file": "ca.pem" },
+      "a.json: receiver ops: token: {{…}} is not": {
+        notify: [{ ...OPS, token: "{{secrets.db}}" }],
+      },
+      "webhook: {{…}} is not": { notify: [{ ...OPS, webhook: `${WEBHOOK}/{{ vars.path }}` }] },
+      "match: {{…}} is not": { notify: [{ ...OPS, match: { check: ["{{vars.check}}"] } }] },
+      "heartbeat: {{…}} is not": { heartbeat: `${HEARTBEAT}/{{secrets.db}}` },
+      "a.json: receiver b: repeat: bad value": { notify: [OPS, { ...OPS, name: "b", repeat: 0 }] },
+      "expected the key notify with a list": [OPS],
+      "copy only notify into a new file": { name: "n1", bind: "127.0.0.1:2001", notify: [OPS] },
       "receiver ops": { notify: [{ ...OPS, body: "{{ .nothing }}" }] },
     })
   ) {
     const { stderr } = await must(world.daemons[0], "notify set a.json", { input, status: 2 });
     assertStringIncludes(stderr, problem);
   }
-  await must(world.daemons[0], "notify set a.json -dry-run", ALERTS);
+  const input = { notify: [{ ...OPS, token: "${TOKEN}", body: "{{ .text | toJson }}" }] };
+  const { stderr } = await must(world.daemons[0], "notify set a.json -dry-run", { input });
+  assertStringIncludes(stderr, "receiver ops: token: ${…} is not expanded");
   assertEquals([listHolders(world, "http"), world.web.requests], ["", []]);
 });
 
