@@ -384,7 +384,9 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, style: Note
     ...gaps,
     ...members.flatMap(({ name, lastKnown }) => {
       const gauges = lastKnown && describeGauges(lastKnownRecord(lastKnown));
-      return gauges ? `last known of ${name}: ${gauges}` : [];
+      if (!gauges) return [];
+      const at = timeText(lastKnown.copiedAtMs ?? lastKnown.heardAtMs);
+      return `last known of ${name}, as of ${at}: ${gauges}`;
     }),
     ...describeLongDown(members.filter(({ isLongDown }) => isLongDown).map(({ name }) => name)),
     ...others,

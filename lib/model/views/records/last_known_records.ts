@@ -53,14 +53,15 @@ export function lastKnownRecord(known: LastKnown): LastKnownRecord {
   };
 }
 
-/** `disk /var 98.2% used, memory 41% used, load15 0.52 per core`; empty if none of them was measured. */
+/** `disk /var 98.2% used, memory 41% used, load 0.52 per core over 15 min`; empty if none of them was measured. */
 export function describeGauges(
   { disk, memory_used_percent: memory, load }: LastKnownRecord,
 ): string {
   const path = disk?.path ? ` ${disk.path}` : "";
+  const period = load?.label.replace(/^load(\d+)$/, "over $1 min");
   return [
     disk && `disk${path} ${disk.used_percent}%${disk.inodes ? " of inodes" : ""} used`,
     memory !== undefined && `memory ${memory}% used`,
-    load && `${load.label} ${load.value}${load.per_core ? " per core" : ""}`,
+    load && `load ${load.value}${load.per_core ? " per core" : ""} ${period}`,
   ].filter(Boolean).join(", ");
 }

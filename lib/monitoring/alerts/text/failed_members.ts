@@ -23,15 +23,15 @@ export function listLastKnown(members: readonly MemberStatus[]): Pick<AlertNews,
   return known.length === 0 ? {} : { last_known: known.slice(0, LISTED_MAX) };
 }
 
-/** A line for each of the first members: `web-2 was last heard of at 2027-01-09 03:12:40 UTC; last known: …`. */
+/** A line for each of the first members: `web-2 was last heard of at 2027-01-09 03:12:40 UTC; last known, as of …`. */
 export function describeLastKnown({ last_known = [] }: Pick<AlertNews, "last_known">): string[] {
   return last_known.slice(0, LINES_MAX).map((each) => {
-    const { node, heard_at: at, long_down } = each;
+    const { node, heard_at: at, copied_at: copiedAt = at, long_down } = each;
     const gauges = describeGauges(each);
     return printable(
       [
         `${node} was last heard of at ${at.slice(0, 19).replace("T", " ")} UTC`,
-        gauges && `last known: ${gauges}`,
+        gauges && `last known, as of ${copiedAt.slice(11, 19)}: ${gauges}`,
         long_down && `if it is gone for good, run ${suggestForget([node])}`,
       ].filter(Boolean).join("; "),
     );

@@ -20,10 +20,11 @@ Deno.test("a member whose disk has filled shows that after its death, until it i
   assertEquals(listFree(await world.get("members/n1/graphs")), [40, 2]);
   await world.pass(2 * MINUTE);
 
-  const gauges = "disk /var 98% used, memory 41% used, load5 0.52";
+  const gauges = "disk /var 98% used, memory 41% used, load 0.52 over 5 min";
+  const copiedAt = (await world.get("members/n1")).status.last_known.copied_at.slice(11, 19);
   assertMatch(
     world.web.take().join("\n"),
-    RegExp(`n1 was last heard of at .* UTC; last known: ${gauges}`),
+    RegExp(`n1 was last heard of at .* UTC; last known, as of ${copiedAt}: ${gauges}`),
   );
   const graphs = await world.get("graphs?schedule=base&check=disk&period=hour", n2);
   assertEquals([listFree(graphs), graphs.unanswered], [[40, 2], ["n1"]]);
@@ -35,7 +36,7 @@ Deno.test("a member whose disk has filled shows that after its death, until it i
   const { status } = await world.get("members/n1");
   assertEquals(status.last_known.disk, { path: "/var", used_percent: 98 });
   assertEquals(status.results[0].performance.at(-1).value, 2);
-  assertMatch((await n0.gcheck("status")).stdout, RegExp(`last known of n1: ${gauges}`));
+  assertMatch((await n0.gcheck("status")).stdout, RegExp(`last known of n1, as of .*: ${gauges}`));
   const history = await n0.gcheck("history -nodes n1");
   assertMatch(history.stdout, /base\/disk.*\/var: free is/);
   assertMatch(history.stderr, /only the last hour is known of members that do not answer: n1/);

@@ -53,7 +53,7 @@ import {
 import { Badge, Mark } from "../parts/marks.tsx";
 import { Reason, Remedies, Values } from "../parts/results.tsx";
 import { AcknowledgeAbsence, Silence, Silences } from "../parts/silences.tsx";
-import { Elapsed } from "../parts/time.tsx";
+import { Clock, Elapsed } from "../parts/time.tsx";
 
 /** A run with more checks shows only the first few, so that it does not push the other runs out of view. */
 const LISTED_MAX = 30;
@@ -214,6 +214,8 @@ function Run(
   const isPaused = useStatus({}).data?.schedules
     .some(({ name, state }) => name === run.schedule && state === "paused");
   const isOutdated = isPaused || lacksRun(member, run.schedule);
+  // The values of a member that is down come from a copy, which can be older than its results.
+  const copiedAt = member.last_known?.copied_at;
   const ran = (
     <span class="muted">
       {isPaused && <Badge tone="paused" />} Ran <Elapsed at={run.ran_at} /> ago
@@ -243,6 +245,12 @@ function Run(
                   </div>
                   <Reason of={result} />
                   {description && <p class="muted">{description}</p>}
+                  {copiedAt && !!performance?.length && (
+                    <p class="muted">
+                      Values as of <Clock at={copiedAt} />
+                      {Date.parse(copiedAt) < Date.parse(run.ran_at) && ", before this result"}:
+                    </p>
+                  )}
                   <Values values={performance} />
                   {result.output && <Output text={result.output} />}
                   {failure
