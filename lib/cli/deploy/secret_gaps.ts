@@ -31,10 +31,10 @@ export async function listSecretGaps(
     const { name } = secret;
     const isListed = facts.secrets.some((each) => each.secret.name === name);
     if (secret.signer === undefined || isListed) return [];
-    const members = secret.members.filter((it) =>
-      it.state === "lacking" && isNeeded(name, it.node)
+    return describeGaps(
+      { ...secret, lostOrigin: undefined },
+      ({ state, node }) => state === "lacking" && isNeeded(name, node),
     );
-    return describeGaps({ ...secret, members, lostOrigin: undefined });
   });
 }
 

@@ -133,6 +133,8 @@ export interface SecretMemberOptions {
   readonly isShown?: (member: SecretMember) => boolean;
   /** Set if no value was just sent. A member that is down then probably has it, and gets no advice. */
   readonly isListing?: boolean;
+  /** The result of `isHeld`. Required if the secret lists only some of its members. */
+  readonly hasHolder?: boolean | undefined;
 }
 
 /** The notice about a receiver that no member uses; undefined for any other receiver, and for a secret. */
@@ -152,7 +154,7 @@ export function findUnusedReceiver(secret: SecretInfo): NoticeRecord | undefined
 }
 
 /** Whether a member that is up has the current value, and so can pass it on. */
-function isHeld({ members, version: current }: SecretInfo): boolean {
+export function isHeld({ members, version: current }: SecretInfo): boolean {
   return members.some(({ state, version }) =>
     state === "held" || ((state === "own_file" || state === "outside") && version === current)
   );
@@ -162,7 +164,7 @@ function isHeld({ members, version: current }: SecretInfo): boolean {
 function describeSecretMember(
   { state, version, reason, untilMs }: SecretMember,
   secret: SecretInfo,
-  { terminal, isListing, hasHolder }: SecretMemberOptions & { readonly hasHolder: boolean },
+  { terminal, isListing, hasHolder = false }: SecretMemberOptions,
 ): string | undefined {
   const unreached = terminal ? DOWN : "unreached";
   const left = terminal ? "left" : "stopped";
@@ -214,7 +216,7 @@ export function groupSecretMembers(
   secret: SecretInfo,
   options: SecretMemberOptions,
 ): Map<string, string[]> {
-  const known = { ...options, hasHolder: isHeld(secret) };
+  const known = { ...options, hasHolder: options.hasHolder ?? isHeld(secret) };
   const groups = Map.groupBy(
     secret.members.filter(options.isShown ?? (() => true)),
     (member) => describeSecretMember(member, secret, known),
@@ -249,12 +251,15 @@ export function describeLoss(secret: SecretInfo): string[] {
 }
 
 /** The lines in the status about a lost value, and about live members that lack the newest value. */
-export function describeGaps(secret: SecretInfo): string[] {
+export function describeGaps(
+  secret: SecretInfo,
+  isShown = ({ state }: SecretMember): boolean => ["lacking", "refused", "too_old"].includes(state),
+): string[] {
   const gaps = describeSecretMembers(
     secret,
     (names) =>
       `secret ${secret.name} on ${describeNames(names, { maxColumns: NAMES_MAX_COLUMNS })}`,
-    { isShown: ({ state }) => state === "lacking" || state === "refused" || state === "too_old" },
+    { isShown },
   );
   return [...describeLoss(secret), ...gaps];
 }

@@ -177,7 +177,7 @@ export class SecretSurvey {
 
   /** Returns the status lines about selected members that lack a secret, or still have a removed one. */
   async findGaps(selection?: Target): Promise<string[]> {
-    return (await this.findIncomplete(selection)).flatMap(describeGaps);
+    return (await this.findIncomplete(selection)).flatMap((secret) => describeGaps(secret));
   }
 
   /**

@@ -10,7 +10,7 @@ import { namesAll } from "../../../model/target.ts";
 import { isTargeted } from "../../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
 import type { ApplyRecord } from "../../../model/views/records/schedule_records.ts";
-import { nameSecret, type SecretInfo } from "../../../model/views/secret_model.ts";
+import { isHeld, nameSecret, type SecretInfo } from "../../../model/views/secret_model.ts";
 import { findCollection } from "../../../operations/secrets/entry.ts";
 import {
   encodeGrant,
@@ -58,7 +58,8 @@ export async function grantSecrets(context: Context): Promise<number> {
     const missed = secret.members.filter(({ node, state }) =>
       names.has(node) && INCOMPLETE.includes(state)
     );
-    return secret.target && missed.length > 0 ? { ...secret, members: missed } : [];
+    if (!secret.target || missed.length === 0) return [];
+    return { ...secret, members: missed, hasHolder: isHeld(secret) };
   });
   const lacked = incomplete.filter((secret) => listLacking(secret).length > 0);
   const recipients = selected.filter(({ name }) =>
@@ -82,6 +83,7 @@ export async function grantSecrets(context: Context): Promise<number> {
       change,
       targeted,
       dryRun,
+      hasHolder: before.hasHolder,
     };
   });
   const document: ApplyRecord = {

@@ -32,6 +32,8 @@ import type { SecretChange } from "./secret_plan.ts";
 /** A change, and whether it was only planned. */
 export interface ShownChange extends SecretChange {
   readonly dryRun?: boolean;
+  /** Whether a member that is up has the value. Required if `secret` lists only some of its members. */
+  readonly hasHolder?: boolean;
 }
 
 /** The output of `secret list` and `notify list`. */
@@ -92,7 +94,7 @@ export function secretChangeText(shown: ShownChange, options: TextOptions): stri
   const details = describeSecretMembers(
     { ...secret, members },
     (names) => formatNames(names, options),
-    { terminal: options.terminal, isShown },
+    { terminal: options.terminal, isShown, hasHolder: shown.hasHolder },
   );
   details.push(...describeLongDown(members.flatMap((it) => it.isLongDown ? it.node : [])));
   if (losing.length > 0) {

@@ -247,7 +247,8 @@ Deno.test("secret send needs no values, asks about tags, and respects the limit 
   assertEquals(listAll(), ["n1,n2", "n0,n1,n2", "n0,n1,n2"]);
   // The first holder has crashed, and nobody knows yet.
   web.kill();
-  await must(db, "secret send -sign ada", { answer: () => true, status: 3 });
+  const last = await must(db, "secret send -sign ada", { answer: () => true, status: 3 });
+  assertStringIncludes(last.text, 'when it returns, run "gcheck secret send');
   assertEquals(listAll(), ["n1,n2,n3", "n0,n1,n2,n3", "n0,n1,n2,n3"]);
 });
 
