@@ -7,7 +7,6 @@ import { shownPath } from "../../../base/paths.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
 import { parseReceiverFile } from "../../../daemon/config/receiver_file.ts";
 import type { Target } from "../../../model/target.ts";
-import { HEARTBEAT_NAME } from "../../../monitoring/alerts/shared_receivers.ts";
 import {
   isSecretName,
   readSecretDefinition,
@@ -64,10 +63,10 @@ export async function setReceivers(context: Context, path: string): Promise<numb
   const kept = others.length === 0
     ? ""
     : `not in the file, and still set: ${others.join(", ")}; see "gcheck notify remove NAME"\n`;
-  // Alertmanager gets the open alerts every minute.
+  // The heartbeat gets no alerts, and Alertmanager gets the open ones every minute.
   const hasChanged = shown.some(({ isSame, secret: { name } }) =>
-    isSame === false && name !== HEARTBEAT_NAME &&
-    !("alertmanager" in JSON.parse(values.get(name)!))
+    isSame === false &&
+    !["heartbeat", "alertmanager"].some((key) => key in JSON.parse(values.get(name)!))
   );
   const hint = hasChanged
     ? "a changed receiver does not get the open alerts again; for that, give it a new name\n"
