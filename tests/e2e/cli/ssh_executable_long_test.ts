@@ -205,8 +205,8 @@ Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""
     for (const host of ["no", "none", "token"]) await countLogins(host);
     assertEquals(ssh.listMasters(), []);
     assertEquals([await countLogins("plain"), await countLogins("plain")], [1, 0]);
-    const old = new Date(Date.now() - 601_000);
-    Deno.utimeSync(ssh.listMasters()[0], old, old);
+    // `Deno.utime` opens the file, which a socket does not allow.
+    await mustRun({ program: "touch", args: ["-d", "601 seconds ago", ssh.listMasters()[0]] });
     assertEquals(await countLogins("plain"), 1);
     for (const end of links.at(-1)) end.unpipe();
     assertEquals([await countLogins("plain"), await countLogins("plain")], [1, 0]);

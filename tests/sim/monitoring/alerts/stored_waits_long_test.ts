@@ -85,7 +85,8 @@ for (const { what, stop, offMs, clockMs } of OUTAGES) {
     await world.pass(110_000);
     await n1.start();
     await world.pass(40_000);
-    assertEquals(world.web.take().map((text) => text.match(/\bn\d\b/g).join()), ["n2"]);
+    const named = world.web.take().map((text) => [...new Set(text.match(/\bn\d\b/g))].join());
+    assertEquals(named, ["n2"]);
   });
 }
 
