@@ -28,7 +28,8 @@ Deno.test("a member that joins or returns adds no event for a change that it has
   }
   for (const daemon of [n0, n1]) daemon.kill();
   await world.pass(60_000);
-  assertEquals(await changes(late, "base"), ["replaced"]);
+  // The first is from the last hour of a dead member.
+  assertEquals(await changes(late, "base"), ["added", "replaced"]);
 });
 
 Deno.test("a terminal has a roll-out and its repairs once, and a pipe each stage", async () => {

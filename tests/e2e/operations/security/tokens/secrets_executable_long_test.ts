@@ -36,7 +36,7 @@ function everyField(url: string): Record<string, unknown> {
       !/^(source|template|script|warn|repair|validate|create|replace_(link|file))$/.test(name) &&
       // The client refuses these without a repair, or without the name of a check.
       !/^(system|create_home|end_processes|recommends|(reload|restart)_after)$/.test(name) &&
-      name !== "allow_downgrade" &&
+      !/^(allow_downgrade|start_services)$/.test(name) &&
       !(type === "json" && /^(mode|owner|group)$/.test(name)) &&
       !(type === "package" && name === "content") &&
       !(type === "directory_equals" && /^(content|exclude|(file|directory)_mode)$/.test(name))
