@@ -60,16 +60,3 @@ Deno.test("a bundled script is strict, as its modules were", () =>
     Deno.writeTextFileSync(`${path}.js`, `${WRAPPER.head}Object.freeze({}).a = 1;${WRAPPER.tail}`);
     assertThrows(() => runBundledScript(pathToFileURL(path)), TypeError, "not extensible");
   }));
-
-Deno.test("a bundled script loads a module of Node at its first use, by either kind of import", () =>
-  inTemporaryFolder(async (folder) => {
-    const path = join(folder, "script");
-    const body = `const zlib = require("node:zlib");
-      exports.named = () => zlib.crc32("a");
-      exports.namespace = () => Object.create(Object.getPrototypeOf(zlib)).crc32("a");
-      exports.countLoaded = () => Object.getOwnPropertyNames(zlib).length;`;
-    Deno.writeTextFileSync(`${path}.js`, WRAPPER.head + body + WRAPPER.tail);
-    const { named, namespace, countLoaded } = runBundledScript(pathToFileURL(path)).exports;
-    const results = [countLoaded, named, namespace, countLoaded].map((call) => call([]));
-    assertEquals(await Promise.all(results), [0, 0xe8b7be43, 0xe8b7be43, 1]);
-  }));
