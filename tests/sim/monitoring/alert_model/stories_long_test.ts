@@ -203,15 +203,20 @@ Deno.test("the ack of a flapping warning ends when the check fails", async () =>
   assertEquals(states, ["flapping", "update", "reminder"]);
 });
 
-for (const [order, acceptsAtMs] of [["before", 60_000], ["after", 140_000]]) {
-  Deno.test(`a finding that is accepted ${order} its ack has reminders when it returns`, async () => {
+for (
+  const [what, acceptsAtMs, reminders] of [
+    ["before its ack has reminders", 60_000, ["reminder"]],
+    ["after its ack is still acknowledged", 140_000, []],
+  ]
+) {
+  Deno.test(`a finding that is accepted ${what} when it returns`, async () => {
     const story = twoMembers(1, [0, "n1", "f"]);
     const accept = { ...ACK, kind: "accept", forMs: 120_000, afterMs: acceptsAtMs };
     const [first, second] = [accept, { ...ACK, afterMs: 100_000 }]
       .sort((a, b) => a.afterMs - b.afterMs);
     const steps = [...story.steps, first, { ...second, afterMs: 40_000 }];
     const trace = await assertPromises({ ...story, steps, repeatMs: 180_000, restMs: 400_000 });
-    assertEquals(pages(trace), ["firing", "resolved", "firing", "reminder"]);
+    assertEquals(pages(trace), ["firing", "resolved", "firing", ...reminders]);
   });
 }
 

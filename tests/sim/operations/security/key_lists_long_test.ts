@@ -253,7 +253,7 @@ Deno.test("a member that cannot take the list is named, with the remedy", async 
   };
   assertMatch(
     await join("ada"),
-    /^gcheck: warning: secret db on n3: lacks .*gcheck secret set db.*\n$/,
+    /^gcheck: warning: secret db on n3: lacks .*gcheck secret send .*\n$/,
   );
   assertMatch(await join("bo"), /list of trusted keys is not in force, because its signer.*copy/);
   assert((await listNotices(n0)).includes("list_not_taken n4"));
