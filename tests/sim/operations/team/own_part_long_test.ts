@@ -61,12 +61,13 @@ Deno.test("a schedule that a command leaves alone still counts for its health", 
   for (const flags of [as("ci"), `-only app ${as("ada")}`]) {
     using team = await startShop();
     const { world } = team;
-    const { ended } = await team.start(`deploy fleet.json -var tag=2 -canary-watch 20s ${flags}`);
-    await world.passUntil(() => team.read("/srv/app") === "2", 60_000);
-    world.daemons[1].break("alive");
-    await world.passUntil(() => team.read("/srv/app") === "1", 300_000);
-    world.daemons[1].fix("alive");
-    assertEquals((await world.until(ended, 300_000)).status, 1);
+    const web = world.daemons[1];
+    web.daemon.events.on("repair_ended", () => {
+      if (team.read("/srv/app") === "2") web.break("alive");
+      else web.fix("alive");
+    });
+    await team.run(`deploy fleet.json -var tag=2 ${flags}`, 1);
+    assertEquals(team.read("/srv/app"), "1");
   }
 });
 
