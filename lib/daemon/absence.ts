@@ -38,6 +38,7 @@ export function membersBefore(options: MembersBeforeOptions): MembersBefore {
         return peer.state !== "alive" || excludes(name);
       }).length,
     hasOutlived: (name) => wereKnown.has(name) && !wereUp.has(name),
+    isNewcomer: (name) => wereUp.size > 0 && !wereKnown.has(name),
     end: () => {
       known?.caughtUp();
       onCurrent();

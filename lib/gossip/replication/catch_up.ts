@@ -22,6 +22,8 @@ export interface Absence {
   countAwaited(): number;
   /** Whether a member was down before this node, and so knows nothing newer. */
   hasOutlived(name: string): boolean;
+  /** Whether a member has joined since, and so may not know all members that this node has awaited. */
+  isNewcomer(name: string): boolean;
   /** Called when this node has become current. */
   end(): void;
 }
@@ -52,7 +54,7 @@ export class CatchUp {
 
   constructor(options: CatchUpOptions) {
     this.#options = options;
-    options.calls.serve(CURRENCY, () => this.#currency());
+    options.calls.serve(CURRENCY, (_, from) => this.#answer(from));
     this.#cancelTimeout = options.timers.after(CATCH_UP_MAX_MS, () => this.#end());
   }
 
@@ -81,6 +83,12 @@ export class CatchUp {
     if (theirs !== undefined && isMostUp) this.#hasMajority = true;
     if (theirs === "ready" && wasReady && this.#currency() === "ready") void this.#sweep(peer);
     return theirs !== undefined;
+  }
+
+  /** A newcomer must not fetch "from all": it may not have heard yet that an awaited member is back. */
+  #answer(from: string): Currency {
+    const currency = this.#currency();
+    return currency === "ready" && this.#options.absence?.isNewcomer(from) ? "waiting" : currency;
   }
 
   #currency(): Currency {
