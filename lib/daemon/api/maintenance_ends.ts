@@ -10,6 +10,8 @@ import { createHash } from "node:crypto";
 import { UsageError } from "../../base/errors.ts";
 import { supports } from "../../base/features.ts";
 import type { Clock, Random } from "../../base/platform/runtime.ts";
+import { isPattern } from "../../model/node_patterns.ts";
+import { isTargeted } from "../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
   coversMember,
@@ -85,8 +87,7 @@ export class MaintenanceEnds {
     const leaving = names.filter((name) => coversMember(scope, name));
     const staying = names.filter((name) => !coversMember(scope, name));
     // A removal would miss the copy that a concurrent command writes.
-    const mayBeCopied = this.#needsCopies &&
-      (names.length > 1 || await this.#findOriginal(silence) !== silence.id);
+    const mayBeCopied = this.#needsCopies && (names.length > 1 || await this.#wasShared(silence));
     if (staying.length === 0 && !mayBeCopied) {
       const written = await writer.settleSilence(silence, remove);
       return written ? [{ silence, change: "removed", receipts: written.receipts }] : [];
@@ -138,8 +139,24 @@ export class MaintenanceEnds {
 
   /** The id of the maintenance that an operator has started: that of `silence`, unless it is a copy. */
   async #findOriginal(silence: SilenceInfo): Promise<string> {
+    return (await this.#readStored(silence))?.replaces ?? silence.id;
+  }
+
+  /** Whether other members have left a maintenance. The daemon lists it without them. */
+  async #wasShared(silence: SilenceInfo): Promise<boolean> {
+    const stored = await this.#readStored(silence);
+    if (stored === undefined) return false;
+    const target = { where: stored.target, nodes: stored.nodes };
+    const names = new Set([
+      ...stored.nodes?.filter((name) => !isPattern(name)) ?? [],
+      ...this.#members.filter((member) => isTargeted(member, target)).map(({ name }) => name),
+    ]);
+    return stored.replaces !== undefined || names.size > 1;
+  }
+
+  async #readStored(silence: SilenceInfo): Promise<StoredSilence | undefined> {
     const { entry } = await this.#options.api.entry(chooseCollection(silence), silence.id);
-    return (entry?.value && decodeSilence(entry.value).replaces) ?? silence.id;
+    return entry?.value && decodeSilence(entry.value);
   }
 }
 
