@@ -185,7 +185,9 @@ Deno.test("of several files every error is listed with its file", async () => {
     "c.yaml line 1, column 1: the file is not YAML: end of the stream or a docume",
   ]);
   await assertRejects(() => load(disk, { paths: ["d.yaml"] }), UsageError, "d.yaml does not exist");
-  assertEquals(await problems({ "a.yaml": "include: a.yaml" }), ["the files have no checks"]);
+  assertEquals(await problems({ "a.yaml": "include: a.yaml" }), [
+    "the file includes itself, and has no checks; include a file that has checks",
+  ]);
 });
 
 Deno.test("a check depends on those of other files, and an error names its own file", async () => {
