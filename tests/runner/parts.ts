@@ -14,7 +14,8 @@ interface TestPart {
   makeJobs?(seed: number): TestJob[];
 }
 
-const CHECK = makeTaskJob("check", "computing");
+/** Each version of Deno formats in its own way. */
+const CHECK = makeTaskJob("check", "computing", Deno.env.get("DENO_CHECK"));
 
 function inTests(...names: string[]): string[] {
   return names.map((name) => `tests/${name}`);
