@@ -54,7 +54,7 @@ dockerTest("each crash is one event, and nothing else is", async (test) => {
         unit(
           "KillMode=mixed\nExecStart=/usr/local/bin/gossipcheckd -insecure -name host " +
             "-bind 127.0.0.1:3505 -state-dir /var/lib/member -secrets-dir /etc/secrets " +
-            "-config /etc/member.json",
+            "-config /etc/member.json -http 127.0.0.1:3507",
         ),
       )
     }
@@ -79,7 +79,10 @@ dockerTest("each crash is one event, and nothing else is", async (test) => {
       file: managed("/srv/shop/compose.yaml", JSON.stringify({ services: { web: service } })),
       web: { type: "compose", path: "/srv/shop/compose.yaml", repair: true },
     };
-    const also = { too: { type: "service", name: "worker.service" } };
+    const also = {
+      too: { type: "service", name: "worker.service" },
+      measured: { type: "command", plugin: true, command: "echo 'queue | jobs=7'" },
+    };
     const schedules = {
       app: { file: "app.json", every: "1h" },
       second: { file: "second.json", every: "1h" },
@@ -158,6 +161,13 @@ dockerTest("each crash is one event, and nothing else is", async (test) => {
       assertNotMatch(log, new RegExp(`${PASSWORD}|1700`));
     }
     await host.sh("gcheck status");
+    const [token] = /gct_\w+/.exec(await host.sh("gcheck token create wall -role view"));
+    const graphs = "http://127.0.0.1:3507/api/v1/members/host/graphs";
+    const { marks } = JSON.parse(
+      await host.sh(`curl -sS -H 'Authorization: Bearer ${token}' ${graphs}`),
+    );
+    const marked = marks.filter(({ kind }) => kind === "crash").map(({ check }) => check);
+    assertEquals(marked.sort(), ["web", "worker"]);
     assertMatch(
       await host.sh("gcheck history -v"),
       /crash of worker.service on host[^]*no such column/,

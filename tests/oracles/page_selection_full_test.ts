@@ -173,6 +173,27 @@ Deno.test({ name: "selections and times in Chromium", ignore: !hasChromium() }, 
     await page.unrouteAll({ behavior: "ignoreErrors" });
   });
 
+  // `tests/matrix/crashes_executable_full_test.ts` gets these records from real crashes.
+  await t.step("a crash is a mark, and its event has the last lines", async () => {
+    const where = { node: "web-1", schedule: "base", check: "shop" };
+    const atMs = Date.now() - 2_000;
+    await page.route(/\/(graphs|history)\?/, async (route) => {
+      const json = await (await route.fetch()).json();
+      json.marks?.push({ ...where, kind: "crash", from_ms: atMs, to_ms: atMs });
+      json.events?.push({
+        ...{ ...where, event: "crash", at: new Date(atMs).toISOString(), exit_code: 37 },
+        ...{ reason: "shop.service ended with exit 37", log: "no such <b>column</b>\n" },
+      });
+      await route.fulfill({ json });
+    });
+    await open("members/web-1");
+    await page.locator(".graph-marks summary").click();
+    await page.getByText(/^Crash of shop on web-1/).waitFor();
+    await page.getByText("Last lines").last().click();
+    await page.getByText("no such <b>column</b>").last().waitFor();
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+  });
+
   await t.step("on a phone, a readout and a form are whole", async () => {
     await page.setViewportSize({ width: 390, height: 700 });
     await open("members/web-2");
@@ -218,6 +239,8 @@ Deno.test({ name: "selections and times in Chromium", ignore: !hasChromium() }, 
   await t.step("the availability of a week has its days", async () => {
     await page.route(/\/availability\?/, async (route) => {
       const json = await (await route.fetch()).json();
+      // The previous view may still ask for its own range.
+      if (json.step_ms < HOUR_MS) return await route.fulfill({ json });
       const seconds = 3 * json.step_ms / 1_000;
       const bar = json.schedules[0].bar.map((_, at) =>
         at < 7 ? [0, 0, seconds, 0] : [seconds, 0, 0, 0]
