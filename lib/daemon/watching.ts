@@ -75,13 +75,13 @@ export function startWatching(
     bootId: runtime.machine?.bootId,
   });
   // A check that is added again starts without its memory, and does not report what happened in between.
-  const forgetChecks = (added?: string) =>
-    memories.keepOnly((schedule, check) =>
-      schedule !== added && schedules.applies(schedule, common.members.asTarget()) &&
-      catalog.get(schedule)!.definition.checks.some(({ name }) => name === check)
-    );
-  catalog.onChange(({ before, after }) => forgetChecks(before ? undefined : after?.name));
-  events.on("tags_changed", () => forgetChecks());
+  const isRun = (schedule: string, check: string) =>
+    schedules.applies(schedule, common.members.asTarget()) &&
+    catalog.get(schedule)!.definition.checks.some(({ name }) => name === check);
+  catalog.onChange(({ entry, before }) =>
+    memories.keepOnly(before ? isRun : () => false, entry.key)
+  );
+  events.on("tags_changed", () => memories.keepOnly(isRun));
   const rechecks = new Rechecks({
     self: name,
     silences,

@@ -10,8 +10,8 @@ import { readRecord, type Records } from "../../base/platform/records.ts";
 
 /** Names of schedules and checks have no control characters. */
 const SEPARATOR = "\n";
-const OWN = { from: "check\n", before: "check\v" } as const;
-const SHARED = { from: "host\n", before: "host\v" } as const;
+const OWN = rangeBelow("check");
+const SHARED = rangeBelow("host");
 /** Records about the host beyond this number are not written. */
 const SHARED_MAX = 1_000;
 
@@ -41,10 +41,11 @@ export class CheckMemories {
     };
   }
 
-  /** Deletes the records of the checks that this node no longer runs. Raises `StoreError`. */
-  keepOnly(isRun: (schedule: string, check: string) => boolean): void {
-    const keys = [...this.#records.list(OWN).map(([key]) => key), ...this.#unwritten.keys()];
-    for (const key of keys.filter((each) => each.startsWith(OWN.from))) {
+  /** Deletes the records of the checks that this node no longer runs, of all schedules or of `only`. Raises `StoreError`. */
+  keepOnly(isRun: (schedule: string, check: string) => boolean, only?: string): void {
+    const range = only === undefined ? OWN : rangeBelow(OWN.from + only);
+    const keys = [...this.#records.list(range).map(([key]) => key), ...this.#unwritten.keys()];
+    for (const key of keys.filter((each) => each.startsWith(range.from))) {
       const [, schedule = "", check = ""] = key.split(SEPARATOR);
       if (isRun(schedule, check)) continue;
       this.#unwritten.delete(key);
@@ -72,4 +73,9 @@ export class CheckMemories {
       },
     };
   }
+}
+
+/** The keys that consist of a prefix and further parts. `\v` is the character after `SEPARATOR`. */
+function rangeBelow(prefix: string): { readonly from: string; readonly before: string } {
+  return { from: prefix + SEPARATOR, before: `${prefix}\v` };
 }
