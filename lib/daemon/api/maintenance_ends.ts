@@ -10,7 +10,6 @@ import { createHash } from "node:crypto";
 import { UsageError } from "../../base/errors.ts";
 import { supports } from "../../base/features.ts";
 import type { Clock, Random } from "../../base/platform/runtime.ts";
-import { isPattern } from "../../model/node_patterns.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
@@ -146,12 +145,9 @@ export class MaintenanceEnds {
   async #wasShared(silence: SilenceInfo): Promise<boolean> {
     const stored = await this.#readStored(silence);
     if (stored === undefined) return false;
-    const target = { where: stored.target, nodes: stored.nodes };
-    const names = new Set([
-      ...stored.nodes?.filter((name) => !isPattern(name)) ?? [],
-      ...this.#members.filter((member) => isTargeted(member, target)).map(({ name }) => name),
-    ]);
-    return stored.replaces !== undefined || names.size > 1;
+    const { nodes, target: where, replaces } = stored;
+    const targeted = this.#members.filter((member) => isTargeted(member, { where }));
+    return replaces !== undefined || listCovered({ nodes }, targeted).length > 1;
   }
 
   async #readStored(silence: SilenceInfo): Promise<StoredSilence | undefined> {
