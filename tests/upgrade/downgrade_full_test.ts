@@ -146,6 +146,8 @@ function parseView(json: string, startedAt: string) {
         delete value[field];
       }
     }
+    // This version starts the run of a canary at once. The last release still shows it as planned.
+    if (value?.staged_nodes?.length === 1) delete value.next_run_at;
     return key in CORRECTED ? undefined : value;
   });
 }

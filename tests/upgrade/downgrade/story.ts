@@ -24,7 +24,9 @@ export async function collectSamples(): Promise<StateSampler> {
     await world.until(member.start(), 10_000);
   }
   await world.pass(10_000);
-  for (const part of [deploy, repair, sendBatches, moveSecret, administer, plantRare]) {
+  for (
+    const part of [deploy, repair, acknowledge, sendBatches, moveSecret, administer, plantRare]
+  ) {
     await part(lab, sampler);
     sampler.take(world.daemons[0]);
   }
@@ -67,6 +69,17 @@ async function repair({ run, world }) {
   await run("ack base/motd");
   await run("accept base/motd -for 1h -comment known");
   await run("schedule pause job");
+}
+
+/** An acknowledgement covers two problems, and one of them ends. */
+async function acknowledge({ run, world }) {
+  const [first] = world.daemons;
+  first.break("disk", "site");
+  await first.addSchedule("pair", "-every 20s -nodes n0", { ...check("disk"), ...check("site") });
+  await world.pass(30_000);
+  await run("ack pair");
+  first.fix("disk");
+  await world.pass(90_000);
 }
 
 async function sendBatches({ files, run, start, world }) {
