@@ -7,6 +7,7 @@ import { ERROR_LINE_MAX_BYTES } from "../../base/limits.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { journalLine } from "../../model/action_line.ts";
 import { SERVICE_LOG_HEAD } from "../../model/excerpts.ts";
+import { withoutColors } from "../../model/reason_patterns.ts";
 import type { Audience } from "./confidential.ts";
 
 /** The redacted parts of a `ServiceOutput` that may leave the member, in fields for `admin`. */
@@ -37,7 +38,8 @@ export class ServiceOutput {
 
   /** Redacts the output, and selects what its audience gets. */
   sort({ audience, redact, keep }: OutputRules): SortedOutput {
-    const text = redact(this.#text);
+    // A color code may be a part of a secret, or stand inside one.
+    const text = redact(withoutColors(redact(this.#text)));
     if (text.trim() === "" || audience === "admin") return { text };
     if (audience === "member") return { text: `${keep(text)}\n` };
     const cause = journalLine(text);
