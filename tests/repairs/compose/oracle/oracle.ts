@@ -3,7 +3,8 @@
  *
  * - No container has stopped that the plan has not named.
  * - `docker compose up -d` then changes nothing.
- * - Each hook and each one-shot service has run as often as with Compose alone.
+ * - Each hook and each one-shot service has run as often as with Compose alone, and not at all if Compose reads the
+ *   same project from both files.
  *
  * `COMPOSE_SEEDS=7,20-30` selects other pairs, and `COMPOSE_PLUGIN` the program of another Compose.
  * @module
@@ -83,7 +84,11 @@ async function judge(project: TestProject, { before, after }, seen): Promise<voi
   if (!/ >>\/runs\/hooks/.test(JSON.stringify(after))) return;
   await project.reset();
   await install(project, before);
+  const readConfig = () => project.compose("--profile on config");
+  const first = await readConfig();
   await project.write(withRenamesNoticed(before, after));
+  // Compose alone repeats the one-shot services at each `up`, even of the same project.
+  if (await readConfig() === first) return assertEquals([...runs], [], "nothing has changed");
   await project.compose(`${UP} --remove-orphans`);
   await awaitEnds(project);
   const alone = await countRuns(project);
