@@ -177,18 +177,23 @@ export async function hashServices(
   context: ProbeContext,
 ): Promise<ReadonlyMap<string, ServiceHash>> {
   const find = (service: string) => containers.find((each) => each.service === service);
+  // Compose has chosen one of several replicas.
+  const findChosen = (service: string | undefined, used: readonly string[] = []) => {
+    const all = containers.filter((each) => each.service === service);
+    return all.find(({ id }) => used.includes(id)) ?? all[0];
+  };
   const services = Object.entries(config.services).map(([name, service]) => {
     const dependencies = Object.entries(service.depends_on ?? {})
       .filter(([on]) => on in config.services && find(name)?.dependencies.includes(on));
     const namespaces = NAMESPACES.flatMap((field) => {
-      const all = containers.filter((it) => it.service === findJoined(service[field], "service"));
-      // Compose has chosen one of several replicas.
-      const joined = all.find(({ id }) => find(name)?.joins.includes(id)) ?? all[0];
+      const joined = findChosen(findJoined(service[field], "service"), find(name)?.joins);
       return joined ? [[field, `container:${joined.id}`]] : [];
     });
     const volumes_from = service.volumes_from?.map((entry) => {
       const [first = "", second] = entry.split(":");
-      return first === "container" ? second : find(first)?.id ?? entry;
+      return first === "container"
+        ? second
+        : findChosen(first, find(name)?.volumesFrom)?.id ?? entry;
     });
     const depends_on = Object.fromEntries(dependencies);
     const resolved = { depends_on, volumes_from, ...Object.fromEntries(namespaces) };

@@ -36,6 +36,8 @@ export interface ComposeContainer extends DockerContainer {
   readonly networks: ReadonlyMap<string, string>;
   /** The containers whose namespaces it joins, by id or by name. */
   readonly joins: readonly string[];
+  /** The containers whose volumes it mounts, by id or by name. */
+  readonly volumesFrom: readonly string[];
   /** The paths of its anonymous volumes, such as those of `VOLUME` in its image. */
   readonly anonymousVolumes: readonly string[];
   /** The names of its volumes. */
@@ -103,6 +105,7 @@ function toComposeContainer(inspected: InspectedObject): ComposeContainer {
     joins: [NetworkMode, IpcMode, PidMode].flatMap((it) =>
       /^container:(.+)/.exec(it ?? "")?.[1] ?? []
     ),
+    volumesFrom: (inspected.HostConfig.VolumesFrom ?? []).map((it) => it.split(":")[0]!),
     anonymousVolumes: (inspected.Mounts ?? [])
       .flatMap(({ Name = "", Destination }) => ANONYMOUS_VOLUME.test(Name) ? Destination : []),
     volumes: (inspected.Mounts ?? []).flatMap(({ Name }) => Name ?? []),

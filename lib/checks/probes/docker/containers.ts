@@ -76,6 +76,7 @@ export interface InspectedObject {
     readonly AutoRemove: boolean;
     readonly NetworkMode?: string;
     readonly IpcMode?: string;
+    readonly VolumesFrom?: readonly string[] | null;
     readonly PidMode?: string;
     readonly RestartPolicy: { readonly Name: DockerContainer["restartPolicy"] | "" };
   };

@@ -228,7 +228,8 @@ class UpPlanner {
       const service = pick(project, [name])[0]!;
       const isLeftOver = this.#lasting.includes(service) && !this.#cut.includes(service) &&
         hasTwoGenerations(project, service, isStale);
-      const maySwitch = startsFirst(project, service) && !this.#cut.includes(service);
+      const maySwitch = startsFirst(project, service) && !this.#cut.includes(service) &&
+        !diesWith(service, this.#listReplaced(this.#lasting));
       // Some releases of Compose replace a container whose dependency they replace in the same call.
       const hasOwnNeeds = isLeftOver || maySwitch || !this.#lasting.includes(service);
       if (this.#done.has(service) || !hasOwnNeeds) continue;
@@ -300,14 +301,16 @@ function describeEffects({ created, replaced, scaled, restarted, started }: Effe
   ]);
 }
 
-/**
- * A container is killed with the one whose PID namespace it shares. Its restart policy would then race with its
- * replacement, which fails in Docker, so it stops first.
- */
+/** Whether a service is killed with one of the `replaced` ones, because it shares a PID namespace. */
+function diesWith({ config, joined }: ProjectService, replaced: Services): boolean {
+  return !!config.pid?.includes(":") && replaced.some(({ name }) => joined.includes(name));
+}
+
+/** The restart policy of such a service would race with its replacement, which fails in Docker, so it stops first. */
 function planEarlyStop(project: Project, replaced: Services): ProjectStep[] {
-  const ids = replaced.filter(({ config, joined }) =>
-    config.pid?.includes(":") && replaced.some(({ name }) => joined.includes(name))
-  ).flatMap(({ containers }) => containers.map(({ id }) => id));
+  const ids = replaced.filter((each) => diesWith(each, replaced)).flatMap(({ containers }) =>
+    containers.map(({ id }) => id)
+  );
   return ids.length === 0 ? [] : [dockerProgram(project, ["stop", ...ids])];
 }
 

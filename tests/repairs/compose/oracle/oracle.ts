@@ -79,7 +79,8 @@ async function judge(project: TestProject, { before, after }, seen): Promise<voi
     service,
     after.services[service]?.healthcheck ? start : id,
   ];
-  assertEquals((await listContainers(project)).map(identify), deployed.map(identify), "up differs");
+  const listStable = (all) => all.filter((it) => !isUnstable(after, it.service)).map(identify);
+  assertEquals(listStable(await listContainers(project)), listStable(deployed), "up differs");
 
   if (!/ >>\/runs\/hooks/.test(JSON.stringify(after))) return;
   await project.reset();
@@ -102,6 +103,19 @@ async function judge(project: TestProject, { before, after }, seen): Promise<voi
     );
     assert(isOnlyOurs ? ours <= most : ours === theirs, `${hook}: ${ours} runs, alone ${theirs}`);
   }
+}
+
+/**
+ * Whether Compose may replace a service at any `up`, also after its own. Of several replicas, it gives a service the
+ * namespaces or volumes of any one. It then replaces the service, and what follows that, if it chooses another one.
+ */
+function isUnstable(file, name: string): boolean {
+  const { network_mode, ipc, pid, volumes_from = [], links = [], depends_on } = file.services[name];
+  const joined = [network_mode, ipc, pid].flatMap((it) => /^service:(.+)/.exec(it)?.[1] ?? []);
+  const owners = [...joined, ...volumes_from];
+  const hasReplicas = ({ scale, deploy }) => (scale ?? deploy.replicas) > 1;
+  return owners.some((it) => hasReplicas(file.services[it])) ||
+    [...owners, ...links, ...Object.keys(depends_on)].some((it) => isUnstable(file, it));
 }
 
 /**
