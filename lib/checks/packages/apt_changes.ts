@@ -88,6 +88,10 @@ export const APT_CHANGES: string = `
   }
   finish() {
     step dpkg --force-confdef --force-confold --configure -a
+    # Only its archive completes a package that was interrupted while it was unpacked.
+    cut=$(dpkg-query -W -f '\${db:Status-Want} \${db:Status-Eflag} \${binary:Package}\\n' |
+      awk -v removals="$removals " '/^install reinstreq/ && !index(removals, " " $3 " ") { print $3 }')
+    [ -z "$cut" ] || apt_get --no-remove --reinstall install $cut
     apt_get --no-remove --fix-broken install
   }
   upgrade() {

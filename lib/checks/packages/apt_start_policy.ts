@@ -12,8 +12,11 @@ const SAVED = `${POLICY}.before-gossipcheck`;
 /** Set for the transaction. Its value lists the packages that are removed, whose services must still stop. */
 const VARIABLE = "GOSSIPCHECK_NO_START";
 
+/** Lists the packages that must not start although others may. */
+const NAMED = "GOSSIPCHECK_NO_START_OF";
+
 /**
- * Defines `set_start_policy`, which acts only if `$no_start` is set, and `restore_start_policy`.
+ * Defines `set_start_policy`, which acts only if `$no_start` or `$unstarted` is set, and `restore_start_policy`.
  *
  * The policy binds only the processes that have the variable, and passes all others on to the host's own. So it does
  * no harm if the host goes down before the restore, which the next transaction then makes.
@@ -25,12 +28,13 @@ export const APT_START_POLICY: string = `
   }
   set_start_policy() {
     restore_start_policy
-    [ -n "$no_start" ] || return 0
+    [ -n "$no_start$unstarted" ] || return 0
     printf '%s\\n' '#!/bin/sh' '# Written by gossipcheck for one installation.' \\
       'case \${${VARIABLE}-} in "" | *" $DPKG_MAINTSCRIPT_PACKAGE"[\\ :]*) ;; *) exit 101 ;; esac' \\
+      'case \${${NAMED}-} in *" $DPKG_MAINTSCRIPT_PACKAGE"[\\ :]*) exit 101 ;; esac' \\
       '[ ! -x ${SAVED} ] || exec ${SAVED} "$@"' >"$work/policy"
     { [ ! -e ${POLICY} ] && [ ! -L ${POLICY} ]; } || step mv ${POLICY} ${SAVED} || return
     step install -m 755 "$work/policy" ${POLICY} || { restore_start_policy; return 1; }
-    export ${VARIABLE}="$removals "
+    export ${VARIABLE}="\${no_start:+$removals }" ${NAMED}="$unstarted "
   }
 `;

@@ -18,7 +18,7 @@ import { refuseUnreachablePath } from "../repairs/unreachable_path.ts";
 import type { ActionResult, CheckResult } from "../../model/check.ts";
 import { deriveReason, embedReason } from "../../model/private_span.ts";
 import type { Task } from "./task.ts";
-import { listUnwantedPackages } from "./unwanted_packages.ts";
+import { listOtherPackages } from "./other_packages.ts";
 
 /** Either a plan, or the final result of a check that cannot be repaired. A plain action has neither. */
 export type Planned =
@@ -42,7 +42,6 @@ export async function makePlan(
     return found.output ? { result: found } : { plan: repair.plan(check.fields, seen) };
   }
   let plan: RepairPlan | undefined;
-  const unwantedPackages = () => listUnwantedPackages(task, probe);
   const probeAndPlan: CheckType["probe"] = async (fields, context) => {
     try {
       const before = projection ?? PRESENT;
@@ -50,7 +49,7 @@ export async function makePlan(
         ...context,
         seen,
         hasNewLists,
-        unwantedPackages,
+        listOtherPackages: (isSelected) => listOtherPackages(task, probe, isSelected),
       });
       plan = reduceToRevocation(repair.plan(fields, probed), before);
       const managed = repair.manages(fields);

@@ -79,6 +79,20 @@ export function testApt(name: string, options: ContainerOptions = {}): void {
       await host.sh(`rm ${policy}; mv /sources /etc/apt/sources.list; apt-get update`);
     });
 
+    await test.step("an interrupted installation is finished, without a forbidden start", async () => {
+      await host.sh(`${MAKE_DEBS} cp /etc/apt/sources.list /sources; mkdir -p /packages/cut/DEBIAN
+        printf '#!/bin/sh\\n[ ! -e /die ] || kill -9 $PPID\\n' | install /dev/stdin /packages/cut/DEBIAN/preinst
+        postinst='p=/usr/sbin/policy-rc.d; [ -e $p ] && ! $p x start || echo $DPKG_MAINTSCRIPT_PACKAGE >>/started'
+        for name in cut quiet plain; do make_deb $name 1; done; publish
+        echo 'deb [trusted=yes] copy:/repository ./' >/etc/apt/sources.list; apt-get update
+        dpkg --unpack /repository/quiet.deb; touch /die; dpkg -i /repository/cut.deb || rm /die`);
+      const plain = { type: "package", name: "plain", repair: true };
+      const quiet = { ...plain, name: "quiet", start_services: false, depends_on: "plain" };
+      await assertRole(host, { plain, quiet }, { plain: /^repaired: /, quiet: "pass" });
+      assertEquals(await host.sh("sort /started | xargs; dpkg --audit"), "cut plain");
+      await host.sh("mv /sources /etc/apt/sources.list; apt-get update");
+    });
+
     await test.step("patch -skip-unavailable skips a repository with a new codename", async () => {
       await host.sh(`${MAKE_DEBS} echo 'Codename: one' >>/repository/Release; mv /repository /vendor
         make_deb web 1; dpkg -i /repository/web.deb; make_deb web 2; publish

@@ -1,18 +1,21 @@
 /**
- * Finds the packages that other checks of the same check file want absent on this node, so that an
- * installation does not pull them in.
+ * Finds what the other checks of the same check file want of their packages on this node. An installation must
+ * not pull in a package that they want absent, nor start a service that they keep from starting.
  * @module
  */
 import type { FieldValues } from "../check_type.ts";
 import { runsCommand } from "../effects.ts";
 import type { Probe } from "../probe.ts";
-import { findType } from "../registry.ts";
 import type { Check } from "../../model/check.ts";
 import { unmetCondition } from "./preconditions.ts";
 import type { Task } from "./task.ts";
 
-/** Resolves with the fields of the checks that want packages absent and apply to this node. Never rejects. */
-export async function listUnwantedPackages(task: Task, probe: Probe): Promise<FieldValues[]> {
+/** Resolves with the selected fields of the checks of a task's type that apply to this node. Never rejects. */
+export async function listOtherPackages(
+  task: Task,
+  probe: Probe,
+  isSelected: (fields: FieldValues) => boolean,
+): Promise<FieldValues[]> {
   const { prober, self } = task.pipeline;
   const checks = new Map(task.allChecks?.().map((check) => [check.name, check]));
   const decided = new Map<string, boolean>();
@@ -30,8 +33,8 @@ export async function listUnwantedPackages(task: Task, probe: Probe): Promise<Fi
   };
   const found: FieldValues[] = [];
   for (const check of checks.values()) {
-    const isAbsence = findType(check)?.excludesPackages?.(check.fields);
-    if (isAbsence && await applies(check)) found.push(check.fields);
+    const isOther = check.type === task.check.type && check.name !== task.check.name;
+    if (isOther && isSelected(check.fields) && await applies(check)) found.push(check.fields);
   }
   return found;
 }
