@@ -12,7 +12,7 @@
 # Optional parameters:
 #   former          A list of accounts to remove. Their sessions are ended too.
 #   ssh_port        The port to use instead of 22. If ssh.socket starts sshd, the socket then
-#                   listens on this port on all addresses.
+#                   listens on this port on all addresses. To return to 22, set it to 22.
 #   admin_group     The group of the administrators. Default: admins.
 #   ssh_unit        The systemd unit of the server. Default: ssh, or sshd on the Red Hat family.
 #   ssh_client      The package of the SSH client. Default: openssh-client, or openssh-clients on

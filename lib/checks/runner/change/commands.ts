@@ -23,7 +23,7 @@ export class StepError extends HostError {
   output = "";
   /** The output of `validate`, or of a command that prints the journal of a service. */
   quoted: ServiceOutput | undefined;
-  /** Set if a `validate` command has refused the files. */
+  /** Set if a `validate` command has refused the files, or if the socket of sshd ignores them. */
   isRefusal = false;
   /** The name of the check that failed, or of the check whose service failed. */
   check: string | undefined;

@@ -13,6 +13,9 @@ const SCRIPT = `${TOOL_ENVIRONMENT}
   for socket in ssh.socket sshd.socket; do
     systemctl -q is-active $socket || continue
     systemctl show -p Id,Listen $socket
+    for folder in /etc /usr/lib /lib; do
+      [ ! -x $folder/systemd/system-generators/sshd-socket-generator ] || echo Generator=yes
+    done
     { sshd -G || { mkdir -p /run/sshd && sshd -T; }; } 2>/dev/null | grep -i '^listenaddress '
     break
   done`;
@@ -24,16 +27,18 @@ export interface SshAddresses {
   readonly open: readonly string[];
   /** Those of sshd_config. */
   readonly configured: readonly string[];
+  /** Whether a reload of systemd gives the socket the addresses of sshd_config, as from Ubuntu 24.04 on. */
+  readonly hasGenerator?: boolean;
 }
 
-/** Whether a unit is the service of sshd. */
-export function isSshService(unit: string): boolean {
-  return /^sshd?(?:\.service)?$/.test(unit);
+/** Whether a unit is the service of sshd, or its socket. */
+export function isSshUnit(unit: string): boolean {
+  return /^sshd?(?:\.service|\.socket)?$/.test(unit);
 }
 
 /** Whether a check may give the socket other addresses, by its file or by its action. */
 export function mayChangeSshSocket({ fields: { path }, action }: Check): boolean {
-  return /\bsshd?\.socket\b/.test(`${path} ${action}`);
+  return action !== undefined && /\bsshd?\.socket\b/.test(`${path} ${action}`);
 }
 
 /** Undefined if no socket listens for sshd, or if sshd does not print its settings. Rejects with `HostError`. */
@@ -45,7 +50,8 @@ export async function readSshAddresses(context: ProbeContext): Promise<SshAddres
   const [socket] = list(/(?<=^Id=).+/gm);
   const configured = list(/(?<=^listenaddress )\S+/gim);
   if (socket === undefined || configured.length === 0) return undefined;
-  return { socket, open: list(/(?<=^Listen=)\S+/gm), configured };
+  const hasGenerator = stdout.includes("\nGenerator=yes\n");
+  return { socket, open: list(/(?<=^Listen=)\S+/gm), configured, hasGenerator };
 }
 
 /** Describes an address that a change has added or removed in vain. A difference from before the change is no fault. */

@@ -45,7 +45,7 @@ import { readProjectLog, readServiceLog, type ServiceLog } from "./service_log.t
 import { type ChangedService, chooseVerb, isRunOnce, recordService } from "./services.ts";
 import {
   findIgnoredAddress,
-  isSshService,
+  isSshUnit,
   mayChangeSshSocket,
   readSshAddresses,
   type SshAddresses,
@@ -186,7 +186,7 @@ export class ChangeSteps {
     let failure: ChangeFailure | undefined;
     try {
       const sshBefore = await this.#readSshAddresses();
-      await this.#repair();
+      await this.#repair({ feedsGenerator: sshBefore?.hasGenerator === true });
       await this.#validate();
       await this.#restart();
       await this.#verify();
@@ -206,7 +206,7 @@ export class ChangeSteps {
    * Repairs the checks in order. Each is planned just before its repair, because an earlier repair can change
    * the host: a package may create the directory of the next file.
    */
-  async #repair(): Promise<void> {
+  async #repair({ feedsGenerator }: { readonly feedsGenerator: boolean }): Promise<void> {
     const { changes, owed } = this.#first.pipeline;
     const withAction: Task[] = [];
     for (const task of this.#order.parts) {
@@ -223,7 +223,7 @@ export class ChangeSteps {
       await changes.record(this.#change, {
         type: "repairing",
         subject,
-        changesUnits: changesUnits(operations) ||
+        changesUnits: changesUnits(operations) || feedsGenerator ||
           this.#listAffected().some(({ hasOutsideSource }) => hasOutsideSource),
       });
       const staysAfterRollback = operations.some(isLasting) || !findRepair(check);
@@ -390,7 +390,7 @@ export class ChangeSteps {
   /** Undefined unless this is a change of sshd, a socket listens for it, and no other change may still move that. */
   async #readSshAddresses(): Promise<SshAddresses | undefined> {
     const { parts, services } = this.#order;
-    if (!services.some(({ unit }) => isSshService(unit))) return undefined;
+    if (!services.some(({ unit }) => isSshUnit(unit))) return undefined;
     const isOther = ({ name }: Check) => !parts.some(({ check }) => check.name === name);
     if (this.#first.allChecks?.().filter(isOther).some(mayChangeSshSocket)) return undefined;
     return await this.#first.pipeline.units.ask(readSshAddresses).catch(() => undefined);
@@ -401,8 +401,8 @@ export class ChangeSteps {
     if (this.#listCauses().every((name) => this.#first.run.isRollback?.(name))) return;
     const now = await this.#readSshAddresses();
     const problem = now && findIgnoredAddress(before, now);
-    const check = this.#order.services.find(({ unit }) => isSshService(unit))!.task.check.name;
-    if (problem) throw StepError.with(`afterwards ${problem}`, { check });
+    const check = this.#order.services.find(({ unit }) => isSshUnit(unit))!.task.check.name;
+    if (problem) throw StepError.with(`afterwards ${problem}`, { check, isRefusal: true });
   }
 
   /** In a deployment: the advice for a failed check, if the restarted services have not crashed. */
@@ -472,9 +472,8 @@ export class ChangeSteps {
     // A failed check or command may hide a lockout.
     const stopsServices = !hasWorked && error !== undefined && change.record.restarts.length > 0 &&
       (error.isLockout || await verification.isCutOff());
-    if (
-      hasWorked || stopsServices || (step === "validate" && error?.isRefusal && this.#hasReplaced)
-    ) {
+    const isRefused = step !== "repair" && error?.isRefusal && this.#hasReplaced;
+    if (hasWorked || stopsServices || isRefused) {
       await Promise.all([
         error && step !== "repair" && this.#order.onRollback(failed),
         changes.fail(change, { type: "failed", cause, stopsServices }),
