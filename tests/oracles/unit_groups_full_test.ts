@@ -44,4 +44,9 @@ containerTest("a group or a target fails while its instances keep crashing", asy
   const runs = { type: "service", name: "shop.target" };
   assertMatch((await send({ runs })).stdout, /shop@2.service is in a crash loop/);
   assertEquals((await send({ runs: { ...runs, allow_restarts: true } })).code, 0);
+
+  await container.sh(`cd /etc/systemd/system; printf '[Unit]\\nWants=shop.target\\n' >all.target
+    echo PartOf=all.target >>shop.target; systemctl daemon-reload; systemctl start all.target`);
+  const outer = await send({ runs: { ...runs, name: "all.target" } });
+  assertMatch(outer.stdout, /shop@2.service is in a crash loop/);
 }, { boot: true });

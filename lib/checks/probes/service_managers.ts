@@ -395,24 +395,35 @@ export async function explainForeignMask(
 }
 
 const PARTS_SCRIPT = "TZ=UTC systemctl show -p " +
-  'Id,Type,ActiveState,SubState,Result,InvocationID,NRestarts,ActiveEnterTimestamp -- "$@"';
+  "Id,Type,ActiveState,SubState,Result,InvocationID,NRestarts,ActiveEnterTimestamp," +
+  'ConsistsOf,Wants,Requires -- "$@"';
 
 /**
  * Reads the parts of a unit that only groups others. A target, or a service such as Debian's `postgresql`, has no
- * process, and stays active whatever happens to its parts.
+ * process, and stays active whatever happens to its parts. A part that is a group itself stands for its own parts.
  */
-async function readParts(unit: UnitProperties, context: ProbeContext): Promise<UnitProperties[]> {
+async function readParts(
+  unit: UnitProperties,
+  context: ProbeContext,
+  seen: Set<string> = new Set([unit.Id!]),
+): Promise<UnitProperties[]> {
   const isGroup = unit.Id!.endsWith(".target")
     ? unit.ActiveState === "active"
     : unit.SubState === "exited";
   const started = listUnitNames(`${unit.Wants} ${unit.Requires}`);
   const args = listUnitNames(unit.ConsistsOf ?? "")
-    .filter((name) => name.endsWith(".service") && started.includes(name));
+    .filter((name) =>
+      /\.(?:service|target)$/.test(name) && started.includes(name) && !seen.has(name)
+    );
   if (!isGroup || args.length === 0) return [];
+  for (const name of args) seen.add(name);
   const output = await runScript(PARTS_SCRIPT, args, context);
   if (output.code !== 0) throw programError(`the instances of ${unit.Id} are not known`, output);
-  return output.stdout.split("\n\n").map(parseUnitProperties)
-    .filter(({ Id, Type }) => Id && Type !== "oneshot");
+  const parts = output.stdout.split("\n\n").map(parseUnitProperties).filter(({ Id }) => Id);
+  const isLasting = ({ Id, Type }: UnitProperties) =>
+    Id!.endsWith(".service") && Type !== "oneshot";
+  const lasting = parts.map((part) => isLasting(part) ? [part] : readParts(part, context, seen));
+  return (await Promise.all(lasting)).flat();
 }
 
 /** `systemctl show` quotes a name with a backslash. */
