@@ -10,6 +10,10 @@ const HOLD_MS = 1_000;
 /** The most that all logins of a command show, in characters. */
 const SHOWN_MAX_LENGTH = 64 * 1024;
 
+/** What `ssh` says before it logs in by itself, because a shared connection is taken. */
+const OWN_LOGIN =
+  /^(?:ControlSocket .* already exists|mux_client_request_session: session request failed)/;
+
 /** Where the messages go. */
 export interface LoginOutput {
   readonly print: (text: string) => void;
@@ -37,7 +41,7 @@ export class LoginMessages {
     let isOver = false;
     const show = (text: string) => {
       const lines = text.split(/\r?\n/).map(printable).filter((line) =>
-        line.trim() !== "" && !this.#earlier.has(line)
+        line.trim() !== "" && !OWN_LOGIN.test(line) && !this.#earlier.has(line)
       );
       for (const line of lines) {
         this.#shownLength += line.length;

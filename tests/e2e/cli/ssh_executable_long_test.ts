@@ -183,8 +183,12 @@ Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""
     const fields = ["sk-ssh-ed25519@openssh.com", "k".repeat(32), "ssh:"];
     const blob = btoa(fields.map((it) => `\0\0\0${String.fromCharCode(it.length)}${it}`).join(""));
     ssh.write("token.pub", `${fields[0]} ${blob}\n`);
-    ssh.write(".ssh/config", "Host no\nControlMaster no\nHost none\nControlPath none\n");
-    for (const name of ["plain", "twin", "no", "none", "token"]) {
+    ssh.write(
+      ".ssh/config",
+      "Host no\nControlMaster no\nHost none\nControlPath none\n" +
+        "Match final originalhost late\nControlMaster no\n",
+    );
+    for (const name of ["plain", "twin", "no", "none", "late", "token"]) {
       const keys = name === "token" ? [`IdentityFile ${cluster.path("token.pub")}`] : [];
       ssh.addHost(name, { daemon, options: [`Port ${port}`, ...keys] });
     }
@@ -202,7 +206,7 @@ Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""
     };
     await assertEnds(["-server=ssh://plain", "list-members"], 0, "1 alive", ssh.sharing);
     await countLogins("plain", { CI: "true" });
-    for (const host of ["no", "none", "token"]) await countLogins(host);
+    for (const host of ["no", "none", "late", "token"]) await countLogins(host);
     assertEquals(ssh.listMasters(), []);
     assertEquals([await countLogins("plain"), await countLogins("plain")], [1, 0]);
     // `Deno.utime` opens the file, which a socket does not allow.

@@ -11,11 +11,12 @@ import { CHOOSE_MASTER, MASTER_MARK } from "./ssh_sharing.ts";
 
 /**
  * `ssh` stays in the foreground, where it can ask for a password, but ignores Control-C: `gcheck` still has
- * requests to send then. The options that put `ssh` into the background or take its command away are overridden only
+ * requests to send then. It also ignores Control-Z, since its jump host may carry the commands of other terminals.
+ * The options that put `ssh` into the background or take its command away are overridden only
  * if they are set, because OpenSSH before 8.7 does not know them.
  */
 const RUN_SSH = `command -v ssh >/dev/null || exit 127
-trap '' INT
+trap '' INT TSTP
 reuse=$1 by_default=$2
 shift 2
 settings=$(ssh -G "$@" </dev/null 2>/dev/null)

@@ -21,11 +21,15 @@ export const MASTER_MARK = "gossipcheck-ssh-master\n";
 
 /**
  * `ssh -G` prints `ControlMaster no` and `ControlPath none` like the defaults. But the first value of an option wins,
- * so values after the configuration files survive only if those have none.
+ * so values after the configuration files survive only if those have none. `final` puts them after the files' second
+ * pass too. `ssh` reads the file in the account's home, while `~` in an `Include` may follow `HOME`.
  */
 const IS_UNCONFIGURED = `is_unconfigured() {
-  [ "$(printf '%s\\n' 'Include ~/.ssh/config /etc/ssh/ssh_config' 'ControlMaster auto' 'ControlPath /unset' 'ControlPersist 7' |
-    ssh -G -F /dev/stdin "$@" 2>/dev/null | grep -cxE 'control(master auto|path /unset|persist 7)')" = 3 ]
+  printf '%s\\n' "Include ~/.ssh/config \\"~$(id -un)/.ssh/config\\" /etc/ssh/ssh_config" \\
+    'Match final all' 'ControlMaster auto' 'ControlPath /unset' 'ControlPersist 7' >"$folder/$$.conf"
+  count=$(ssh -G -F "$folder/$$.conf" "$@" </dev/null 2>/dev/null | grep -cxE 'control(master auto|path /unset|persist 7)')
+  rm -f "$folder/$$.conf"
+  [ "$count" = 3 ]
 }`;
 
 /** A master would spare the touch that such a key demands. An agent of the configuration may ask for each use too. */
@@ -67,8 +71,8 @@ ${MAY_USE_HARDWARE}
 ${NAME_DEFAULT}
 socket=$(setting controlpath) own= persist= is_reused=
 if [ -z "$socket" ]; then
-  [ -n "$by_default" ] && [ -n "$settings" ] && is_unconfigured "$@" && name_default &&
-    is_usable "$own" || own=
+  [ -n "$by_default" ] && [ -n "$settings" ] && name_default && is_usable "$own" &&
+    is_unconfigured "$@" || own=
   persist=-oControlPersist=${IDLE_SECONDS}
 elif [ -S "$socket" ]; then
   case $(setting controlmaster) in *ask) ;; *) [ -z "$reuse" ] || ! is_open "$socket" || is_reused=1 ;; esac
