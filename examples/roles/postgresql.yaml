@@ -13,7 +13,8 @@
 #                           connections.
 #
 # Optional parameters for the whole server. Give them the same values in every include:
-#   postgresql_listen       The setting listen_addresses, such as "*". Default: localhost.
+#   postgresql_listen       The setting listen_addresses, such as "*" or "localhost,10.0.0.1".
+#                           Default: localhost.
 #   postgresql_connections  The setting max_connections. Default: 100.
 #   postgresql_tune_memory  Whether shared_buffers and effective_cache_size are calculated from the
 #                           host's memory. Default: true.
@@ -58,7 +59,7 @@ no default replaces a setting of postgresql:
   command: [compare-defaults]
   environment:
     VERSION: "{{vars.postgresql_version}}"
-    LISTEN: '{{vars.postgresql_listen | default "unset"}}'
+    LISTEN: 'listen={{vars.postgresql_listen | default "unset"}}'
     CONNECTIONS: '{{vars.postgresql_connections | default "unset"}}'
     MEMORY: 'tune={{vars.postgresql_tune_memory | default "unset"}}'
   script: |
@@ -75,7 +76,7 @@ no default replaces a setting of postgresql:
         fail "cannot read $1 from $folder"
       [ "$value" = "$2" ] || fail "$1 is $value, not the default $2; set $3"
     }
-    [ "$LISTEN" != unset ] || expect listen_addresses localhost postgresql_listen
+    [ "$LISTEN" != listen=unset ] || expect listen_addresses localhost postgresql_listen
     [ "$CONNECTIONS" != unset ] || expect max_connections 100 postgresql_connections
     [ "$MEMORY" = tune=unset ] || exit 0
     # The package's 128 MB and 4 GB, in pages of 8 kB.
