@@ -9,5 +9,5 @@ import { MAIN_TRIALS } from "./trials.ts";
 dockerTest("a Compose project is deployed and repaired", (test) =>
   runTrials(test, {
     ...{ ...MAIN_TRIALS, ...MAIN_ONE_SHOT_TRIALS, ...MAIN_PLAN_TRIALS },
-    ...makeOracleTrials("0-2,25,27"),
+    ...makeOracleTrials("0-2,25,27,75"),
   }));

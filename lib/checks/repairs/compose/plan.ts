@@ -32,7 +32,7 @@ import {
   type ServiceSteps,
   withRelated,
 } from "./services.ts";
-import { planSwitch, startsFirst } from "./start_first.ts";
+import { planSwitch, restartsFirst } from "./start_first.ts";
 import { planUp } from "./up.ts";
 
 /** The steps for a project. */
@@ -98,7 +98,7 @@ export function planProject(
   const restarted = listRestarted(lasting, plan);
   // Compose would restart them only when their dependencies are healthy.
   const waiting = plan.unrestarted.filter((each) =>
-    !startsFirst(project, each) && listAwaited(project, [each]).length > 0
+    !restartsFirst(project, each) && listAwaited(project, [each]).length > 0
   );
   return {
     preparations: [
@@ -222,14 +222,14 @@ export function withRestarting(project: Project, names: readonly string[]): Proj
 
 /** Plans the restart of services, and of those that ask for a restart with them. */
 export function planRestart(project: Project, names: readonly string[]): ProjectStep[] {
-  const plain = pick(project, names).filter((each) => !startsFirst(project, each));
+  const plain = pick(project, names).filter((each) => !restartsFirst(project, each));
   const all = withRestarting(project, listNames(plain));
   return planRestartOf(project, pick(project, [...names, ...listNames(all)]));
 }
 
-/** The services keep their containers, unless they have `start-first`. */
+/** The services keep their containers, unless `restartsFirst` says otherwise. */
 function planRestartOf(project: Project, some: readonly ProjectService[]): ProjectStep[] {
-  const switched = some.filter((each) => startsFirst(project, each));
+  const switched = some.filter((each) => restartsFirst(project, each));
   const others = some.filter((each) => !switched.includes(each));
   return [
     ...forServices(project, "restart", "restart --no-deps", others),

@@ -20,7 +20,7 @@ import {
   upProgram,
   withholdProgram,
 } from "./programs.ts";
-import { listAwaited } from "./services.ts";
+import { listAwaited, listTies } from "./services.ts";
 
 /** The label of a service whose value is the key of its `LateNetwork`. */
 const JOIN_LABEL = "gossipcheck.join-when-healthy";
@@ -82,6 +82,12 @@ export function startsFirst(
   return wantsStartFirst(config) && !findStartFirstObstacle(config) && !run && replicas > 0 &&
     unknownKey === undefined && !renamedNetworks.some((key) => key in (config.networks ?? {})) &&
     containers.some((each) => each.status === "running" && each.anonymousVolumes.length === 0);
+}
+
+/** Whether a restart switches to new containers. Not if another service refers to the present ones. */
+export function restartsFirst(project: Project, service: ProjectService): boolean {
+  return startsFirst(project, service) &&
+    !project.services.some((other) => listTies(other).includes(service.name));
 }
 
 /** Whether a container was being stopped for its successors. Docker completes that stop without its client. */

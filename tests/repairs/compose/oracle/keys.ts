@@ -20,11 +20,11 @@ const NEW = { isNew: true };
 const NETWORK = { needsNetwork: true };
 
 /** A hook that logs each of its runs. */
-const hook = (kind) =>
+const hook = (kind, more = {}) =>
   two(
     (name) => [{ command: ["sh", "-c", `echo ${name} ${kind} >>/runs/hooks`] }],
     (name) => [{ command: ["sh", "-c", `echo ${name} ${kind} >>/runs/hooks`], user: "0" }],
-    NEW,
+    { ...NEW, ...more },
   );
 
 /** The keys of a service that are independent of the other services. */
@@ -78,7 +78,8 @@ export const SERVICE_KEYS: Record<string, KeyValues> = {
   platform: two("linux", "linux"),
   ports: two(["80"], (_, at) => [`127.0.0.1:808${at}:80`], { ...NETWORK, isExclusive: true }),
   post_start: hook("post_start"),
-  pre_start: hook("pre_start"),
+  // Compose 5.5 takes `service:NAME` for the name of a network here.
+  pre_start: hook("pre_start", NETWORK),
   pre_stop: hook("pre_stop"),
   privileged: two(false, false),
   profiles: two(["on"], ["on", "off"]),
