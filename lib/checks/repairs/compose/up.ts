@@ -204,10 +204,12 @@ class UpPlanner {
     );
     const effects = { ...all, restarted };
     const lacking = listNames(project.services.filter((it) => !it.hasHelperImages));
+    const unstable = listNames(listUnstable(project).filter((it) => !all.replaced.includes(it)));
     const parts = [
       ...lacking.map((name) => wording("pull", `a further image of ${name}`)),
       describeParts([["run", this.#oneShots]]),
       describeEffects(effects),
+      ...unstable.map((name) => ({ words: `perhaps replace ${name}`, done: "" })),
     ];
     const describe = (tense: keyof Wording) => {
       const details = parts.map((it) => it[tense]).filter(Boolean).join(", ");
@@ -299,6 +301,14 @@ function describeEffects({ created, replaced, scaled, restarted, started }: Effe
     ["restart", restarted],
     ["start", started],
   ]);
+}
+
+/** The services that refer to one of several replicas, and those that follow them. Each `up` may choose another replica. */
+function listUnstable(project: Project): Services {
+  const tied = project.services.filter((each) =>
+    pick(project, listTies(each)).some(({ replicas }) => replicas > 1)
+  );
+  return withRelated(project.services, tied, (it) => [...listTies(it), ...listRestartCauses(it)]);
 }
 
 /** Whether a service is killed with one of the `replaced` ones, because it shares a PID namespace. */
