@@ -27,6 +27,8 @@ options:
 const SUBJECTS: Readonly<Record<string, string>> = {
   answers: "how long a daemon takes to answer while costly checks run",
   "anti-entropy": "the background traffic with which members detect missed batches (anti-entropy)",
+  applications:
+    "a release with the role app beside 1 and 20 applications; needs root and deno task build",
   bursts:
     "a one-off check whose repair command runs on every member; with --release, in a cluster with a key",
   change:
@@ -52,6 +54,8 @@ const SUBJECTS: Readonly<Record<string, string>> = {
     "the time to the last action of 20 members that are 0, 40 and 150 ms apart; needs root and Go",
   logs: "the check type log, compared with grep",
   networks: "one command under packet loss, and the bytes of a large batch; needs root",
+  "on-call":
+    "the history with 10 and 10,000 crashes, and the page of a dead member; needs Chromium",
   once:
     "the CPU time of file checks, run and status, compared with another release and Goss; needs Go",
   outages:
@@ -70,6 +74,7 @@ const SUBJECTS: Readonly<Record<string, string>> = {
   same: "the cost of comparing members with each other",
   scale: "one daemon among 10,000 mock members",
   schedules: "the cost of a schedule",
+  sharing: "notify set and secret send with 3 and 20 members",
   sites: "gcheck -cluster all status over a million mock members; needs GNU time",
   soak: "private memory after 5,000 file changes, and after a large copy; 10 minutes",
   spread:
