@@ -5,6 +5,7 @@
  */
 import { encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
 import { readRecord, type Records } from "../../base/platform/records.ts";
+import { utf8Length } from "../../base/utf8.ts";
 import { type CrashEvent, crashKey, type CrashNote } from "../../model/views/crash.ts";
 import { REPAIR_NEWS_MS } from "../../model/views/fleet_model.ts";
 import { EVENT } from "./codec.ts";
@@ -16,6 +17,8 @@ export const CRASHES_MAX = 1_000;
 export const CRASHES_WITH_LINES_MAX = 100;
 /** Maximum crash events in a summary. */
 const NEWS_MAX = 50;
+/** What an encoded crash takes beside its strings. */
+const FIXED_BYTES_MAX = 80;
 
 /** Crash events, the newest first. The next page begins before the time `nextMs`. */
 export interface CrashPage {
@@ -78,7 +81,7 @@ export class CrashStore {
       if (size >= PAGE_MAX_BYTES && known.atMs !== lastMs) return { events, nextMs: lastMs! };
       const event = this.#addLines(known);
       events.push(event);
-      size += encodeMessage(EVENT, event).length;
+      size += estimateBytes(event);
     }
     return { events };
   }
@@ -110,6 +113,13 @@ export class CrashStore {
     this.#withLines.delete(key);
     void this.#records.put(key, undefined, { lazy: true });
   }
+}
+
+/** At least the encoded size. To encode each event twice would take most of the time of a page. */
+function estimateBytes(
+  { node, schedule, check, workload, signal = "", log = "" }: CrashEvent,
+): number {
+  return FIXED_BYTES_MAX + utf8Length(node + schedule + check + workload + signal + log);
 }
 
 function decodeCrash(bytes: Uint8Array): CrashEvent | undefined {

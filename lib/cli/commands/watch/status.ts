@@ -130,7 +130,9 @@ export async function history(given: ContextOf<"history">): Promise<number> {
   const isEmpty = events.every(({ type }) => type === "edited");
   if (isEmpty) await checkTarget(context);
   if (isEmpty && check) await warnOfUnknownName(context, check);
-  const document = historyRecord(found);
+  // A table needs no record of each event, but `next_until` is that of the first.
+  const isTable = context.settings.output === "text" && !context.collector;
+  const document = historyRecord(isTable ? { ...found, events: events.slice(0, 1) } : found);
   const text = (options: TextOptions) =>
     historyText(events, {
       ...options,

@@ -391,7 +391,8 @@ export function eventRecord(event: TimelineEvent): HistoryEventRecord {
     const { schedule, check, workload, count, signal, log } = event;
     const what = { schedule, check, reason: describeCrash(event), workload, count };
     const end = { exit_code: event.exitCode, signal, out_of_memory: event.isOutOfMemory ?? false };
-    return { ...head, ...what, last_at: isoTime(event.lastAtMs), ...end, log };
+    const last_at = event.lastAtMs === event.atMs ? head.at : isoTime(event.lastAtMs);
+    return Object.assign(head, what, { last_at }, end, { log });
   }
   if (event.type === "batch_control") {
     const { batchId: batch, change, token, atMs } = event;

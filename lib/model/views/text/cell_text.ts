@@ -9,9 +9,9 @@ const CELL_MAX_CHARACTERS = 200;
 
 /** Escapes a string with `printable` and cuts it to 200 characters, unless it is `whole`. */
 export function printableCell(text: string, options: { readonly whole?: boolean } = {}): string {
-  const characters = [...printable(text)];
-  if (options.whole === true || characters.length <= CELL_MAX_CHARACTERS) {
-    return characters.join("");
-  }
+  const shown = printable(text);
+  if (options.whole === true || shown.length <= CELL_MAX_CHARACTERS) return shown;
+  const characters = [...shown];
+  if (characters.length <= CELL_MAX_CHARACTERS) return shown;
   return `${characters.slice(0, CELL_MAX_CHARACTERS - 1).join("")}…`;
 }

@@ -7,10 +7,12 @@ import { formatDuration } from "../../../base/duration.ts";
 /** A Unix time in the local zone, as `-since` takes it: `2025-01-31 14:00:05`. */
 export function timeText(timeMs: number): string {
   const time = new Date(timeMs);
-  const padded = (parts: number[]) => parts.map((part) => String(part).padStart(2, "0"));
-  const date = padded([time.getFullYear(), time.getMonth() + 1, time.getDate()]);
-  const clock = padded([time.getHours(), time.getMinutes(), time.getSeconds()]);
-  return `${date.join("-")} ${clock.join(":")}`;
+  const date = `${pad(time.getFullYear())}-${pad(time.getMonth() + 1)}-${pad(time.getDate())}`;
+  return `${date} ${pad(time.getHours())}:${pad(time.getMinutes())}:${pad(time.getSeconds())}`;
+}
+
+function pad(part: number): string {
+  return String(part).padStart(2, "0");
 }
 
 const AGE_UNITS = [["d", 86_400], ["h", 3_600], ["m", 60], ["s", 1]] as const;
