@@ -21,7 +21,6 @@ import {
   trailing,
   tryDecode,
 } from "../../base/msgpack_codec.ts";
-import { memoize } from "../../base/memoize.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../../gossip/replication/replicated_map.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
@@ -347,9 +346,6 @@ function readNote(entry: Entry | undefined): DeploymentNote | undefined {
   return entry?.value && tryDecode(NOTE, entry.value);
 }
 
-/** A record has all steps of its file, and is read again at each note and each question about its state. */
-const decodeDeployment = memoize((value: Uint8Array) => tryDecode(DEPLOYMENT, value));
-
 function readDeployment(entry: Entry | undefined): Deployment | undefined {
-  return entry?.value && decodeDeployment(entry.value);
+  return entry?.value && tryDecode(DEPLOYMENT, entry.value);
 }
