@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { ignoreHostError } from "../../../base/errors.ts";
 import type { ProbeContext } from "../../probe_context.ts";
+import { identifyClient } from "../docker/client.ts";
 import { readText } from "../text/read_text.ts";
 import { listVariableFiles, type ProjectSpec } from "./spec.ts";
 
@@ -18,9 +19,9 @@ const MAY_REFER = /include|extends|env_file|label_file|\\[xu\r\n]|\0/i;
 
 /** The files that a check names, as they are now. */
 export interface ProjectInputs {
-  /** Covers their contents and statuses. */
+  /** Covers their contents and statuses, and Docker's client. */
   readonly digest: string;
-  /** Whether Compose reads no other file. */
+  /** Whether Compose was found, and reads no other file. */
   readonly isComplete: boolean;
 }
 
@@ -35,9 +36,13 @@ export async function readInputs(
     text: await readText(path, { maxBytes: FILE_MAX_BYTES, context }),
   });
   const paths = [...spec.paths, ...listVariableFiles(spec)];
-  const files = await ignoreHostError(Promise.all(paths.map(read)));
+  const [files, client] = await Promise.all([
+    ignoreHostError(Promise.all(paths.map(read))),
+    identifyClient(context),
+  ]);
   return files && {
-    digest: createHash("sha256").update(JSON.stringify(files)).digest("hex"),
-    isComplete: ![draft, ...files.map(({ text }) => text)].some((it) => MAY_REFER.test(it ?? "")),
+    digest: createHash("sha256").update(JSON.stringify([files, client])).digest("hex"),
+    isComplete: client !== undefined &&
+      ![draft, ...files.map(({ text }) => text)].some((it) => MAY_REFER.test(it ?? "")),
   };
 }

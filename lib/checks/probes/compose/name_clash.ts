@@ -6,10 +6,9 @@
  * @module
  */
 import type { ProbeContext } from "../../probe_context.ts";
-import { askDocker } from "../docker/client.ts";
 import { inspectObjects, LABEL } from "../docker/containers.ts";
-import { nonBlankLines } from "../programs.ts";
 import type { ProjectConfig } from "./config.ts";
+import { readContainers } from "./containers.ts";
 
 /** A guest of a network that has the name of a service of its owner. */
 export interface NameClash {
@@ -29,7 +28,8 @@ export async function findNameClash(
     if (guests.length === 0 || (!external && network === `${config.name}_${key}`)) continue;
     const owner = await findOwner(network, context);
     if (owner === undefined || owner === config.name) continue;
-    const taken = await listServices(owner, context);
+    const { containers } = await readContainers(`project=${owner}`, [], context);
+    const taken = containers.map(({ service }) => service);
     for (const [service, { networks, container_name: container }] of guests) {
       // Docker's DNS ignores case.
       const name = [service, container, ...networks![key]?.aliases ?? []]
@@ -48,13 +48,4 @@ async function findOwner(network: string, context: ProbeContext): Promise<string
   const found = (await inspectObjects([network], context, "network")).get(network);
   const { Labels } = (found ?? {}) as { readonly Labels?: Record<string, string> | null };
   return Labels?.[`${LABEL}.project`];
-}
-
-/** The services of a project that have a container. */
-async function listServices(project: string, context: ProbeContext): Promise<string[]> {
-  const filters = [`project=${project}`, "config-hash"].map((it) =>
-    `--filter=label=${LABEL}.${it}`
-  );
-  const format = `--format={{.Label "${LABEL}.service"}}`;
-  return nonBlankLines(await askDocker(["ps", "-a", ...filters, format], context));
 }

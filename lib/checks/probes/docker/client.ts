@@ -4,7 +4,7 @@
  * what Docker says about its own state.
  * @module
  */
-import { HostError } from "../../../base/errors.ts";
+import { HostError, ignoreHostError } from "../../../base/errors.ts";
 import { CHECK_TIMEOUT_MS } from "../../../base/limits.ts";
 import { quoteWord } from "../../../base/quote.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
@@ -40,6 +40,19 @@ fi`;
 const COPY_INPUT = `
 file=$(mktemp /dev/shm/gossipcheck.XXXXXX) && exec 7>"$file" 8<"$file" && rm "$file" && cat <&6 >&7 || exit
 exec 6<&8 7>&- 8<&-`;
+
+/**
+ * Prints the statuses of `docker`, its configuration, its contexts, and Compose in each of the usual folders. systemd
+ * gives no `HOME` to a service of root.
+ */
+const STAT_CLIENT = `${TOOL_ENVIRONMENT}
+[ -n "\${HOME:-}" ] || { [ -O / ] && HOME=~root; } || exit
+own=\${DOCKER_CONFIG:-$HOME/.docker}
+set -- "$(command -v docker)" "$own/config.json" "$own"/contexts/meta/*/meta.json
+for folder in "$own" /usr/local/lib/docker /usr/local/libexec/docker /usr/lib/docker /usr/libexec/docker; do
+  set -- "$@" "$folder/cli-plugins/docker-compose"
+done
+exec stat -L -c '%i %s %z %n' -- "$@" 2>/dev/null`;
 
 /** Docker has not answered in time. */
 export class DockerTimeoutError extends HostError {}
@@ -112,6 +125,12 @@ export async function askEngine(
   const answer = await context.docker?.get(path, { script, timeoutMs, signal: context.signal });
   if (answer === "late") throw makeTimeoutError(timeoutMs);
   return answer;
+}
+
+/** A text that changes with `docker`, its context or Compose; `undefined` if Compose is in no usual folder. */
+export async function identifyClient(context: ProbeContext): Promise<string | undefined> {
+  const found = await ignoreHostError(context.host.inspect(STAT_CLIENT, context));
+  return found?.output.includes("/docker-compose\n") ? found.output : undefined;
 }
 
 /** Shell commands that enter a folder, set the arguments, and exit unless `docker` may be run. */

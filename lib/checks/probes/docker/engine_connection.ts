@@ -34,6 +34,10 @@ export class EngineConnection {
     this.#stream = stream;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   /** Whether it has worked, and no longer does, as after a restart of Docker. */
   get isLost(): boolean {
     return this.#isClosed && this.#version !== undefined;

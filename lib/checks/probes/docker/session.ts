@@ -4,9 +4,10 @@
  *
  * Invariants:
  * - No reading of the engine is kept. Each one is a new request.
- * - Both are dropped around each repair or action, which may change any file, or Docker itself.
- * - A `compose` check connects anew. It reuses resolved files only if it has just read all that Compose would, and
- *   found them unchanged. The steps of a change also reuse those that may refer to further files.
+ * - The connection ends around each repair or action, which may change any file, or Docker itself. A `compose` check
+ *   takes it over only if it is idle, and Docker's client is unchanged.
+ * - A check reuses resolved files only if it has just read all that Compose would, and found them and Compose
+ *   unchanged. The steps of a change also reuse those that may refer to further files, up to the next write.
  * - Resolved files have the values of env files, so none stay for more than `RESOLVED_MS`.
  * @module
  */
@@ -18,12 +19,12 @@ import { type EngineAnswer, EngineConnection } from "./engine_connection.ts";
 
 /** How long an unused connection stays: longer than the pauses of a change and of the watch after it. */
 const IDLE_MS = 6_000;
-const RESOLVED_MS = 30_000;
+const RESOLVED_MS = { complete: 10 * 60_000, incomplete: 30_000 };
 
 /** What Compose is asked. */
 export interface ComposeQuestion {
   readonly key: string;
-  /** Whether the key covers each file that Compose reads. */
+  /** Whether the key covers Compose itself, and each file that it reads. */
   readonly isComplete: boolean;
 }
 
@@ -60,6 +61,8 @@ export class DockerSession {
   readonly #timers: Timers;
   #shared: SharedConnection | undefined;
   readonly #resolved = new Map<string, KeptOutput>();
+  /** The client at the last check. */
+  #client: string | undefined;
   #writes = 0;
   #cancelIdleTimer = () => {};
 
@@ -100,32 +103,45 @@ export class DockerSession {
     const output = await resolve();
     if (output.code !== 0 || writes !== this.#writes) return output;
     this.#drop(key);
-    const cancelExpiry = this.#timers.after(RESOLVED_MS, () => this.#drop(key));
+    const keptMs = RESOLVED_MS[question.isComplete ? "complete" : "incomplete"];
+    const cancelExpiry = this.#timers.after(keptMs, () => this.#drop(key));
     this.#resolved.set(key, { ...question, output, cancelExpiry });
     return output;
   }
 
-  /** To be called before a check reads a project. */
-  beginCheck(): void {
-    for (const { key, isComplete } of this.#resolved.values()) if (!isComplete) this.#drop(key);
-    this.#disconnect();
+  /** To be called before a check reads a project, with the result of `identifyClient`. */
+  beginCheck(client: string | undefined): void {
+    this.#dropIncomplete();
+    // A request about another project may hang.
+    const isFree = this.#shared?.users === 0 && !this.#shared.connection.isClosed;
+    if (!isFree || client === undefined || client !== this.#client) this.#disconnect();
+    this.#client = client;
   }
 
   /** Runs something that may write a file. */
   async whileWriting<T>(write: () => Promise<T>): Promise<T> {
-    this.forget();
+    this.#noteWrite();
     try {
       return await write();
     } finally {
-      this.forget();
+      this.#noteWrite();
     }
   }
 
   /** Makes the next reader resolve the files and connect anew. Requests that have been sent get their answers. */
   forget(): void {
-    this.#writes++;
+    this.#noteWrite();
     for (const key of this.#resolved.keys()) this.#drop(key);
+  }
+
+  #noteWrite(): void {
+    this.#writes++;
+    this.#dropIncomplete();
     this.#disconnect();
+  }
+
+  #dropIncomplete(): void {
+    for (const { key, isComplete } of this.#resolved.values()) if (!isComplete) this.#drop(key);
   }
 
   #drop(key: string): void {

@@ -13,6 +13,7 @@ const SPEC = { paths: ["/srv/shop/compose.yaml"], profiles: [] };
 function makeDocker() {
   const time = new VirtualTime();
   const docker = { answers: {}, connections: [], calls: 0, printed: "", text: "" };
+  docker.client = "1 /usr/lib/docker/cli-plugins/docker-compose\n";
   const openPipes = () => {
     const output = new TransformStream();
     const writer = output.writable.getWriter();
@@ -45,12 +46,17 @@ function makeDocker() {
     const stream = new PipeStream(new Blob([docker.text]).stream(), new WritableStream());
     return Promise.resolve({ read: (buffer) => stream.read(buffer), close() {} });
   };
-  const host = { openPipes, runShell, fileStatus, openFile, pace: (work) => work() };
+  const inspect = () => Promise.resolve({ code: 1, output: docker.client });
+  const host = { openPipes, runShell, inspect, fileStatus, openFile, pace: (work) => work() };
   const session = new DockerSession({ host, timers: time });
   const context = { host, docker: session, signal: new AbortController().signal };
   const list = () => listContainerIds([], context);
   const listOpen = () => docker.connections.map(({ isClosed }) => !isClosed);
-  return { time, docker, session, context, list, listOpen };
+  const read = async (name) => {
+    docker.printed = JSON.stringify({ name });
+    return (await readConfig(SPEC, context)).name;
+  };
+  return { time, docker, session, context, list, listOpen, read };
 }
 
 Deno.test("each reading of Docker is new, and all share one connection until it is idle", async () => {
@@ -98,25 +104,57 @@ Deno.test("an engine that hangs is a timeout, and the next reading connects anew
   assertEquals([await list(), docker.calls, listOpen()], [[], 0, [false, true]]);
 });
 
-Deno.test("resolved files are kept only until a write, an edit, a pause, or a check that cannot verify them", async () => {
-  const { time, docker, session, context } = makeDocker();
-  const read = async (name) => {
-    docker.printed = JSON.stringify({ name });
-    return (await readConfig(SPEC, context)).name;
+Deno.test("a check takes over only an idle connection that works, from the same client", async () => {
+  const { time, docker, session, list } = makeDocker();
+  const countNew = async (client) => {
+    const before = docker.connections.length;
+    session.beginCheck(client);
+    await list();
+    return docker.connections.length - before;
   };
+  docker.answers["/containers/json"] = [200, []];
+  const counts = [];
+  for (const client of ["a", "a", "b", "b", undefined, undefined]) {
+    counts.push(await countNew(client));
+  }
+  assertEquals(counts, [1, 0, 1, 0, 1, 1]);
+  docker.answers["/_ping"] = [403];
+  assertEquals([await countNew("a"), await countNew("a")], [1, 1]);
+  docker.answers = { "/containers/json": "hang" };
+  session.beginCheck("a");
+  const late = assertRejects(list, DockerTimeoutError);
+  await time.pass(1_000);
+  docker.answers["/containers/json"] = [200, []];
+  assertEquals(await countNew("a"), 1);
+  await time.pass(60_000);
+  await late;
+});
+
+Deno.test("resolved files are kept until they or Compose change, for at most ten minutes", async () => {
+  const { time, docker, session, read } = makeDocker();
   assertEquals([await read("a"), await read("b")], ["a", "a"]);
-  await session.whileWriting(async () => assertEquals(await read("during"), "during"));
-  assertEquals(await read("written"), "written");
+  await session.whileWriting(() => time.pass(9 * 60_000));
+  session.beginCheck(docker.client);
+  assertEquals(await read("by a check"), "a");
+  await time.pass(60_000);
+  assertEquals(await read("later"), "later");
   docker.text = "services: {}";
   assertEquals(await read("edited"), "edited");
-  await time.pass(30_000);
-  assertEquals(await read("later"), "later");
-  session.beginCheck();
-  assertEquals(await read("by a check"), "later");
-  for (const text of ["include: [a.yaml]", "env_file: a", "COMPOSE_ENV_FILES=a", '"\\x65xtends"']) {
-    docker.text = text;
+  docker.client = `2${docker.client}`;
+  assertEquals(await read("upgraded"), "upgraded");
+});
+
+Deno.test("resolved files that cannot be verified are kept only until a write, a pause or a check", async () => {
+  const texts = ["include: [a.yaml]", "env_file: a", "COMPOSE_ENV_FILES=a", '"\\x65xtends"'];
+  for (const state of [...texts.map((text) => ({ text })), { client: "1 /snap/bin/docker\n" }]) {
+    const { time, docker, session, read } = makeDocker();
+    Object.assign(docker, state);
     assertEquals([await read("check"), await read("step")], ["check", "check"]);
-    session.beginCheck();
-    assertEquals(await read("next check"), "next check", text);
+    await session.whileWriting(async () => assertEquals(await read("during"), "during"));
+    assertEquals(await read("written"), "written");
+    await time.pass(30_000);
+    assertEquals(await read("later"), "later");
+    session.beginCheck(docker.client);
+    assertEquals(await read("next check"), "next check", JSON.stringify(state));
   }
 });

@@ -21,7 +21,7 @@ import { discoverProject } from "../../probes/compose/discover.ts";
 import { findNameClash, type NameClash } from "../../probes/compose/name_clash.ts";
 import { isProjectDown } from "../../probes/compose/outage.ts";
 import { requireCompose } from "../../probes/compose/version.ts";
-import { withRemainingTime } from "../../probes/docker/client.ts";
+import { identifyClient, withRemainingTime } from "../../probes/docker/client.ts";
 import { formatConfigCommand, type ProjectSpec } from "../../probes/compose/spec.ts";
 import {
   listDoubts,
@@ -159,7 +159,7 @@ async function readStarted(
   const untilMs = clock.nowMs() + (context.timeoutMs ?? CHECK_TIMEOUT_MS) / 2;
   let isRepaired = context.followsAction && spec.mayRun;
   for (;;) {
-    context.docker?.beginCheck();
+    context.docker?.beginCheck(await identifyClient(context));
     const project = await readProject(spec, context);
     if (project.config === undefined) return project;
     const containers = project.services.flatMap((service) => service.containers);
