@@ -11,6 +11,7 @@ import {
 } from "../../../model/views/fleet_model.ts";
 import type { BatchInfo } from "../../../model/views/read_model.ts";
 import {
+  findNextUntil,
   historyRecord,
   statusLines,
   statusRecord,
@@ -130,9 +131,6 @@ export async function history(given: ContextOf<"history">): Promise<number> {
   const isEmpty = events.every(({ type }) => type === "edited");
   if (isEmpty) await checkTarget(context);
   if (isEmpty && check) await warnOfUnknownName(context, check);
-  // A table needs no record of each event, but `next_until` is that of the first.
-  const isTable = context.settings.output === "text" && !context.collector;
-  const document = historyRecord(isTable ? { ...found, events: events.slice(0, 1) } : found);
   const text = (options: TextOptions) =>
     historyText(events, {
       ...options,
@@ -140,9 +138,18 @@ export async function history(given: ContextOf<"history">): Promise<number> {
       isNamed: Boolean(check),
       hasNodes: Boolean(nodes),
     });
-  printOutput(context, { text, document, lines: document.events });
+  printOutput(context, {
+    text,
+    get document() {
+      return historyRecord(found);
+    },
+    get lines() {
+      return historyRecord(found).events;
+    },
+  });
   const missed = [...unanswered, ...printFiles()];
-  const older = document.next_until ? `-until ${document.next_until}, ` : "";
+  const until = findNextUntil(found);
+  const older = until ? `-until ${until}, ` : "";
   if (more) {
     warn(context, `only the newest events are shown: ${older}-nodes or a check can select others`);
   }

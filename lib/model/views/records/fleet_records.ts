@@ -293,8 +293,14 @@ export function statusLines({ nodes, problems }: StatusRecord): object[] {
 export function historyRecord(history: History<TimelineEvent>): HistoryRecord {
   const { events, unanswered, lastKnown, more } = history;
   const known = lastKnown && { last_known: lastKnown };
-  const next = more && events[0] && { next_until: isoTime(events[0].atMs) };
+  const until = findNextUntil(history);
+  const next = until && { next_until: until };
   return { events: events.map(eventRecord), unanswered, ...known, more, ...next };
+}
+
+/** The `until` that selects the older events, if there are any. */
+export function findNextUntil({ events, more }: History<TimelineEvent>): string | undefined {
+  return more && events[0] ? isoTime(events[0].atMs) : undefined;
 }
 
 /**
