@@ -36,6 +36,14 @@ containerTest("a new port of sshd takes effect, or is rolled back", async (host,
     });
   }
 
+  await test.step("with the generator, another action that names the socket changes nothing", async () => {
+    const other = { type: "command", command: "true", action: "systemctl restart ssh.socket" };
+    for (const port of ["2205", "2202"]) {
+      const { printed, ports } = await setPort(port, "ssh", { other });
+      assertEquals(ports, [port, port], printed);
+    }
+  });
+
   await test.step("with the generator, a rollback closes it", async () => {
     const old = {
       type: "command",

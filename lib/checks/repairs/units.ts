@@ -19,6 +19,7 @@ import { printUnitLog, type UnitProperties, uptimeMs } from "../probes/unit_hist
 import { listDependents, listSockets } from "../probes/unit_relations.ts";
 import { splitUserUnit, USER_SYSTEMCTL, type WorkloadName } from "../probes/workloads/workload.ts";
 import type { ProgramOperation } from "./repair.ts";
+import { hasGeneratedSocket } from "./ssh_socket.ts";
 import { STALE_UNITS } from "./stale_units.ts";
 import { isInUnitFolder } from "./unit_reload.ts";
 
@@ -160,14 +161,16 @@ export async function readUnitBefore(
   const { FragmentPath = "", DropInPaths = "", SourcePath = "" } = status?.unit ?? {};
   const files = [FragmentPath, ...DropInPaths.split(" ")].filter(Boolean);
   const real = await Promise.all(files.map((it) => context.host.realPath(it).catch(() => it)));
+  const sockets = await listSockets(status?.unit ?? {}, context);
   return {
     ...state,
     uptimeMs: status?.unit && uptimeMs(status.unit, context),
     dependents: state.state === "running" || state.isOneshot
       ? await listDependents(unit, context)
       : [],
-    sockets: await listSockets(status?.unit ?? {}, context),
-    hasOutsideSource: SourcePath !== "" || real.some((path) => path && !isInUnitFolder(path)),
+    sockets,
+    hasOutsideSource: SourcePath !== "" || real.some((path) => path && !isInUnitFolder(path)) ||
+      await hasGeneratedSocket([unit, ...sockets], context),
     isStarting: status?.isStarting === true,
   };
 }

@@ -49,7 +49,7 @@ import {
   mayChangeSshSocket,
   readSshAddresses,
   type SshAddresses,
-} from "./ssh_socket.ts";
+} from "../../repairs/ssh_socket.ts";
 import {
   type ChangeRecord,
   findCrashedPart,
@@ -186,7 +186,7 @@ export class ChangeSteps {
     let failure: ChangeFailure | undefined;
     try {
       const sshBefore = await this.#readSshAddresses();
-      await this.#repair({ feedsGenerator: sshBefore?.hasGenerator === true });
+      await this.#repair();
       await this.#validate();
       await this.#restart();
       await this.#verify();
@@ -206,7 +206,7 @@ export class ChangeSteps {
    * Repairs the checks in order. Each is planned just before its repair, because an earlier repair can change
    * the host: a package may create the directory of the next file.
    */
-  async #repair({ feedsGenerator }: { readonly feedsGenerator: boolean }): Promise<void> {
+  async #repair(): Promise<void> {
     const { changes, owed } = this.#first.pipeline;
     const withAction: Task[] = [];
     for (const task of this.#order.parts) {
@@ -223,7 +223,7 @@ export class ChangeSteps {
       await changes.record(this.#change, {
         type: "repairing",
         subject,
-        changesUnits: changesUnits(operations) || feedsGenerator ||
+        changesUnits: changesUnits(operations) ||
           this.#listAffected().some(({ hasOutsideSource }) => hasOutsideSource),
       });
       const staysAfterRollback = operations.some(isLasting) || !findRepair(check);

@@ -3,19 +3,18 @@
  * systemd opens the addresses, and sshd ignores its own.
  * @module
  */
-import type { Check } from "../../../model/check.ts";
-import type { ProbeContext } from "../../check_type.ts";
-import { runScript } from "../../probes/programs.ts";
-import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import type { Check } from "../../model/check.ts";
+import type { ProbeContext } from "../probe_context.ts";
+import { runScript } from "../probes/programs.ts";
+import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
+
+const GENERATOR = "systemd/system-generators/sshd-socket-generator";
 
 /** Prints the active socket, its addresses and those of sshd. `-G` needs OpenSSH 9.3, and `-T` its directory. */
 const SCRIPT = `${TOOL_ENVIRONMENT}
   for socket in ssh.socket sshd.socket; do
     systemctl -q is-active $socket || continue
     systemctl show -p Id,Listen $socket
-    for folder in /etc /usr/lib /lib; do
-      [ ! -x $folder/systemd/system-generators/sshd-socket-generator ] || echo Generator=yes
-    done
     { sshd -G || { mkdir -p /run/sshd && sshd -T; }; } 2>/dev/null | grep -i '^listenaddress '
     break
   done`;
@@ -27,13 +26,25 @@ export interface SshAddresses {
   readonly open: readonly string[];
   /** Those of sshd_config. */
   readonly configured: readonly string[];
-  /** Whether a reload of systemd gives the socket the addresses of sshd_config, as from Ubuntu 24.04 on. */
-  readonly hasGenerator?: boolean;
 }
 
 /** Whether a unit is the service of sshd, or its socket. */
 export function isSshUnit(unit: string): boolean {
   return /^sshd?(?:\.service|\.socket)?$/.test(unit);
+}
+
+/**
+ * Whether one of these units is a socket that a reload of systemd gives the addresses of sshd_config, as from Ubuntu
+ * 24.04 on. Rejects with `HostError`.
+ */
+export async function hasGeneratedSocket(
+  units: readonly string[],
+  context: ProbeContext,
+): Promise<boolean> {
+  if (!units.some((unit) => isSshUnit(unit) && unit.endsWith(".socket"))) return false;
+  const paths = ["/etc", "/usr/lib", "/lib"].map((it) => `${it}/${GENERATOR}`);
+  const found = await Promise.all(paths.map((path) => context.host.fileStatus(path, context)));
+  return found.some((status) => status?.type === "file");
 }
 
 /** Whether a check may give the socket other addresses, by its file or by its action. */
@@ -50,8 +61,7 @@ export async function readSshAddresses(context: ProbeContext): Promise<SshAddres
   const [socket] = list(/(?<=^Id=).+/gm);
   const configured = list(/(?<=^listenaddress )\S+/gim);
   if (socket === undefined || configured.length === 0) return undefined;
-  const hasGenerator = stdout.includes("\nGenerator=yes\n");
-  return { socket, open: list(/(?<=^Listen=)\S+/gm), configured, hasGenerator };
+  return { socket, open: list(/(?<=^Listen=)\S+/gm), configured };
 }
 
 /** Describes an address that a change has added or removed in vain. A difference from before the change is no fault. */
