@@ -44,6 +44,22 @@ export const PROJECT_TRIALS: Record<string, (project: TestProject) => Promise<vo
     assertEquals(await project.page(), "new");
   },
 
+  async "the next check sees another context and another Compose"(project) {
+    await project.write({ services: { web: WEB } });
+    await project.compose("up -d");
+    await project.expect(/^pass/);
+    await project.host.sh(`docker context create other --docker host=unix:///run/none.sock
+      docker context use other`);
+    await project.expect(/^error: .*none\.sock/);
+    await project.host.sh("docker context rm --force other");
+    await project.expect(/^pass/);
+    const plugin = "~root/.docker/cli-plugins/docker-compose";
+    await project.host.sh(`install -D /bin/false ${plugin}`);
+    await project.expect(/^error: "docker compose" is not installed/)
+      .finally(() => project.host.sh(`rm ${plugin}`));
+    await project.expect(/^pass/);
+  },
+
   async "a changed network is replaced, and a changed volume is refused"(project) {
     const file = (back, data = {}, image = "shop:1") => ({
       services: { db: { image, networks: ["back"], volumes: ["data:/data"] }, web: WEB },
