@@ -39,7 +39,7 @@ const SETUP = `echo '0.10 0.10 0.10 1/100 100' >/loadavg
   echo '9000.00 9000.00' >/uptime
   for name in loadavg meminfo uptime; do mount --bind /$name /proc/$name; done
   mkdir -p /etc/gossipcheck/config.d /clone
-  cp -r ${PROJECT}examples /clone
+  cp -r ${PROJECT}examples/roles /clone
   systemd-run --quiet --unit gossipcheck -p 'ExecReload=kill -HUP $MAINPID' \\
     gossipcheckd -encrypt ${new Uint8Array(32).fill(1).toBase64()} \\
     -name web-1 -bind 127.0.0.1:3505 -state-dir /var/lib/member`;
@@ -69,7 +69,7 @@ dockerTest(
     /** The checks that do not pass in a new run. */
     const listFindings = async () => {
       await tryShell(host, "gcheck schedule run monitoring");
-      const line = "gcheck -output jsonl check /clone/examples/roles/monitoring.yaml";
+      const line = "gcheck -output jsonl check /clone/roles/monitoring.yaml";
       const { stdout } = await tryShell(host, line);
       const results = stdout.trim().split("\n").map((line) => JSON.parse(line));
       return results.filter(({ check, status }) =>
