@@ -98,7 +98,10 @@ export async function tryGit(host: Container, isInUse: boolean): Promise<void> {
 
 /** A database for the client. Wrong parameters must not restart a server that is in use. */
 export async function tryPostgresql(host: Container, isInUse: boolean): Promise<void> {
-  const local = { name: "shop", password: "{{secrets.odd}}" };
+  // The imitation of Ubuntu has Debian's packages, so the role's default version is not among them.
+  const isImitation = !(await host.sh("cat /etc/os-release")).includes("bookworm");
+  const version = isImitation && { postgresql_version: 15 };
+  const local = { name: "shop", password: "{{secrets.odd}}", ...version };
   const shop = {
     ...local,
     clients: NETWORKS,
@@ -129,6 +132,7 @@ export async function tryPostgresql(host: Container, isInUse: boolean): Promise<
     await assertRefuses(host, "postgresql", shop, [
       { postgresql_listen: "*'\nfsync = 'off" },
       { postgresql_listen: "localhost, 192.0.2.111" },
+      { postgresql_listen: ["localhost", "192.0.2.1"] },
       { clients: ["0.0.0.0/0 trust #"] },
     ]);
     await host.sh("! grep 'trust #' /etc/postgresql/15/main/pg_hba.conf");
