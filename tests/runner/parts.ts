@@ -37,6 +37,7 @@ export const PARTS: Readonly<Record<string, TestPart>> = {
   upgrade: { folders: inTests("upgrade") },
   release: { folders: inTests("release") },
   distributions: { folders: inTests("distributions") },
+  pairs: { folders: inTests("repairs/compose/pairs") },
   repairs: { folders: inTests("repairs") },
   matrix: { folders: inTests("matrix") },
   roles: { folders: inTests("profiles", "recipes", "roles") },
@@ -59,7 +60,7 @@ export const PARTS: Readonly<Record<string, TestPart>> = {
 /** The percentage of their seeds and inputs that test files try. */
 const PERCENT = { everyday: 10, full: 100 };
 
-/** The name of the part that runs a test file; undefined if none does. */
+/** The name of the first part that has a test file; undefined if none does. */
 export function findPart(path: string): string | undefined {
   if (measuresMemory(path)) return "memory";
   if (path.endsWith("_endurance_test.ts")) return "endurance";

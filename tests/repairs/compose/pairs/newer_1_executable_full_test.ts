@@ -1,0 +1,5 @@
+/** A newer Compose than Debian's judges the releases of generated projects, which also have hooks. */
+import { makeOracleTrials } from "../oracle/oracle.ts";
+import { testNewerCompose } from "../run_trials.ts";
+
+await testNewerCompose("Compose 5.5 as the oracle", makeOracleTrials("0,101-125"));
