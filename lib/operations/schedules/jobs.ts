@@ -162,15 +162,20 @@ export function describeTimes({ definition: { timing }, control }: Schedule): st
 
 /**
  * Returns the checks of a job that are due: the failing checks whose repair is waiting or running, and the
- * checks that were skipped because of them. `awaitsRepair` is called for each failing check with an action.
+ * checks that were skipped because of them. Such a check stays due after the repair, as long as its result is
+ * `pending`. `awaitsRepair` is called for each failing check with an action.
  */
 export function findDue(
   checks: readonly Check[],
-  results: readonly CheckResult[],
+  { results, pending }: { results: readonly CheckResult[]; pending: ReadonlySet<string> },
   awaitsRepair: (check: string) => boolean,
 ): Set<string> {
-  const due = new Set(checks.flatMap(({ name, action }, index) => {
+  const settled = new Set(results.flatMap((it) => isSettled(it.outcome) ? it.check : []));
+  const due = new Set(checks.flatMap(({ name, action, dependsOn = [] }, index) => {
     const { outcome } = results[index]!;
+    if (outcome.status === "skipped" && !outcome.planned) {
+      return pending.has(name) && dependsOn.every((on) => settled.has(on)) ? name : [];
+    }
     const fails = isFailure(outcome) && !isSettled(outcome);
     return fails && action !== undefined && awaitsRepair(name) ? name : [];
   }));

@@ -265,7 +265,7 @@ export class RunProgress {
     const unrepaired = all.filter(({ awaits }) => awaits !== undefined);
     const queued = unrepaired.filter(({ awaits }) => awaits === "queue");
     for (const each of all) if (each.state === "new") each.state = "repeated";
-    const due = job && findDue(checks, results, (check) => {
+    const due = job && findDue(checks, { results, pending }, (check) => {
       const { held, isProbeOnly } = this.#latest.get(check)!;
       return pending.has(check) || (held === undefined ? !!isProbeOnly : isWaiting(held));
     });

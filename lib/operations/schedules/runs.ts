@@ -343,7 +343,7 @@ export class Runs {
       !held.some((it) => it.check === check)
     );
     const deploying = findDeployment(schedule) !== undefined &&
-      findDue(schedule.definition.checks, results, (it) => pending.has(it) || queued.has(it));
+      findDue(schedule.definition.checks, joint, (it) => pending.has(it) || queued.has(it));
     const ran = {
       type: "schedule_ran",
       schedule: name,

@@ -1,5 +1,5 @@
 /** How long `deploy` waits for a member of a schedule with `-drain`. */
-import { assertEquals, assertLess, assertMatch } from "@std/assert";
+import { assertEquals, assertLess, assertMatch, assertNotMatch } from "@std/assert";
 import { check } from "../../simulator/daemons.ts";
 import { fleetOf, managed, startLab } from "./deploy_lab.ts";
 
@@ -79,4 +79,17 @@ Deno.test("the last server is changed if another one returns in time", async () 
   const { text } = await deploy(lab, 0);
   assertMatch(text, /last server in service: .* while n2 is in maintenance/);
   assertEquals(lab.texts("/srv/conf"), [undefined, "two", "two"]);
+});
+
+Deno.test("the status does not fail while a slow check follows the repair of a good deploy", async () => {
+  using lab = await startServers({ retry: { attempts: 9 } });
+  delayAnswers(lab, 5_000);
+  let status;
+  void (await lab.start("deploy fleet.json")).ended.then((result) => status = result.status);
+  for (let round = 0; round < 500 && status === undefined; round++) {
+    // Until a member has results of the new version, the status is incomplete.
+    assertNotMatch(await lab.run("status").catch(({ message }) => message), /exits with 1/);
+    await lab.world.pass(500);
+  }
+  assertEquals(status, 0);
 });
