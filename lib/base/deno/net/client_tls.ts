@@ -14,7 +14,8 @@ import { DenoByteStream, type DenoNetwork } from "./network.ts";
  */
 const FAILURES: readonly (readonly [RegExp, string])[] = [
   [
-    /UnknownIssuer|BadSignature/,
+    // With the last two, a trusted CA has the name of the issuer, but another key.
+    /UnknownIssuer|BadSignature|UnsupportedSignatureAlgorithmForPublicKey/,
     "no trusted CA issued its certificate: give the certificate of its CA with -ca-file",
   ],
   [

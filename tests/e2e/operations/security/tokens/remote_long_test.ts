@@ -74,6 +74,7 @@ Deno.test("gcheck reaches a daemon with TLS", (t) =>
       const plain = node.clientAddress;
       await Promise.all([
         assertEnds(["list-members", `-server=${server}`], 4, "no trusted CA issued"),
+        assertEnds([...trusting("next"), `-server=${server}`], 4, "no trusted CA issued"),
         assertEnds([...trusting("a"), `-server=tls://127.0.0.1:${port}`], 4, "not for this name"),
         assertEnds([...trusting("a"), `-server=tls://${plain}`], 4, "does not speak TLS"),
         assertEnds([...trusting("a"), `-server=${plain}`], 2, "-ca-file needs TLS"),
