@@ -177,7 +177,7 @@ Deno.test({
   await t.step("a stage of a cron schedule repairs nothing before its time", async () => {
     const action = `touch ${cluster.path("early")}`;
     const file = cluster.writeChecks("cron.json", { early: { ...exists("early"), action } });
-    await gcheck(1, `schedule add cron -file=${file} -cron=@yearly -batch-size=1 ${sign}`);
+    await gcheck(0, `schedule add cron -file=${file} -cron=@yearly -batch-size=1 ${sign}`);
     assertEquals(await Deno.stat(cluster.path("early")).catch(() => "absent"), "absent");
   });
 
@@ -193,7 +193,7 @@ Deno.test({
         await gcheck(0, "history web -v", 2),
         /staged.*more[^]*rolled back.*undo[^]*wait/,
       );
-      assertStringIncludes(await gcheck(2, apply), "it is paused");
+      assertStringIncludes(await gcheck(3, apply), "it is paused");
     },
   );
 
@@ -209,12 +209,12 @@ Deno.test({
     write(
       "fleet.yaml",
       `schedules:
-      examples: { file: [${PROJECT}/examples], cron: 0 4 * * *, time-zone: Europe/Berlin, nodes: "x[1,3]" }
+      examples: { file: [${PROJECT}/examples], cron: 0 4 * * *, time-zone: Europe/Berlin, nodes: "later[1,3]" }
       odd: { file: odd.yaml, every: 1d, target: role=none, max-failures: 2, arbiters: [n1, n2, n3] }`,
     );
     await gcheck(0, `apply ${fleet} ${sign}`);
     const backup = cluster.path("backup/new");
-    assertStringIncludes(await gcheck(0, `schedule export ${backup}`, 1), "wrote 3 schedules");
+    assertStringIncludes(await gcheck(0, `schedule export ${backup}`, 1), "wrote 4 schedules");
     await gcheck(0, `apply ${backup}/fleet.yaml -prune -dry-run -strict`, 2);
     assertStringIncludes(await gcheck(2, `schedule export ${backup}`), "is not overwritten");
   });

@@ -191,16 +191,15 @@ export function testResolver(tool: Tool, name: string, options: ContainerOptions
     const role = {
       ...Object.fromEntries(Object.keys(refusals).map((name) => [name, named(name)])),
       app: named("app"),
-      provided: named("mailer", { absent: true }),
     };
     const expect = (start: string, app: RegExp) => ({
       ...Object.fromEntries(
         Object.entries(refusals).map(([name, why]) => [name, new RegExp(`^${start}: .*${why}`)]),
       ),
       app,
-      provided: "pass",
     });
     const absent = (name: string, fields = {}) => named(name, { absent: true, ...fields });
+    await assertRole(host, { provided: absent("mailer") }, "pass");
     for (const flags of [["-dry-run"], []]) {
       await assertRole(
         host,
