@@ -8,7 +8,8 @@ import type { ProbeContext } from "../probe_context.ts";
 import { runScript } from "../probes/programs.ts";
 import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 
-const GENERATOR = "systemd/system-generators/sshd-socket-generator";
+const GENERATORS = ["/etc", "/usr/lib", "/lib"]
+  .map((folder) => `${folder}/systemd/system-generators/sshd-socket-generator`);
 
 /** Prints the active socket, its addresses and those of sshd. `-G` needs OpenSSH 9.3, and `-T` its directory. */
 const SCRIPT = `${TOOL_ENVIRONMENT}
@@ -42,8 +43,7 @@ export async function hasGeneratedSocket(
   context: ProbeContext,
 ): Promise<boolean> {
   if (!units.some((unit) => isSshUnit(unit) && unit.endsWith(".socket"))) return false;
-  const paths = ["/etc", "/usr/lib", "/lib"].map((it) => `${it}/${GENERATOR}`);
-  const found = await Promise.all(paths.map((path) => context.host.fileStatus(path, context)));
+  const found = await Promise.all(GENERATORS.map((path) => context.host.fileStatus(path, context)));
   return found.some((status) => status?.type === "file");
 }
 

@@ -85,7 +85,9 @@ Deno.test("the status does not fail while a slow check follows the repair of a g
   using lab = await startServers({ retry: { attempts: 9 } });
   delayAnswers(lab, 5_000);
   let status;
-  void (await lab.start("deploy fleet.json")).ended.then((result) => status = result.status);
+  void (await lab.start("deploy fleet.json")).ended.then((result) => {
+    status = result.status;
+  });
   for (let round = 0; round < 500 && status === undefined; round++) {
     // Until a member has results of the new version, the status is incomplete.
     assertNotMatch(await lab.run("status").catch(({ message }) => message), /exits with 1/);
