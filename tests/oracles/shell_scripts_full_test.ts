@@ -21,12 +21,13 @@ const IGNORED_RULES = {
 const UNQUOTED = `
   automatic batch brought exclude GOSSIPCHECK_PACKAGES ids installs left level line marks old omitted
   others package_file packages planned purges removals request scope stat holds lifted unholds unlocked
-  create names
+  create cut names parts
   command GOSSIPCHECK_FOLLOW marked native operation pid process signal status
 `.trim().split(/\s+/);
 
 /** Findings that are intended: the rules, the line of the script, and the reason. */
 const INTENDED: readonly [number[], RegExp, string][] = [
+  [[1089], /^needs an upgrade to /, "it is a message"],
   [[2010, 2012, 2013, 2231], /\/proc\/|\/var\/lib\/rpm/, "these names have no blanks"],
   [[2015], /\|\| (continue|\{ rm -rf "\$copies")/, "it handles either failure"],
   [[2030, 2031], /\$exclude\b/, "only the subshell of autoremove adds the kept packages"],
