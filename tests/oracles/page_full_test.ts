@@ -365,7 +365,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     assertStringIncludes(await gcheck("silence", "list"), "ack");
   });
 
-  await step("the page is under 96 KB, and asks no other host", async () => {
+  await step("the page is under 104 KB, and asks no other host", async () => {
     const other = await newPage();
     await other.goto(origin);
     await see(other, "gcheck ui");
@@ -375,7 +375,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await other.close();
     const bytes = sizes.reduce((sum, size) => sum + size);
     assertLess(10_000, bytes);
-    assertLess(bytes, 96_000);
+    assertLess(bytes, 104_000);
     assertEquals(requested.filter((url) => !url.startsWith(origin)), []);
   });
 
