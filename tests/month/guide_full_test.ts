@@ -145,7 +145,9 @@ page: { type: http, url: "http://127.0.0.1/" }' >web.yaml
     isWhole: true,
     before: {
       // The page starts a cluster by hand. That is the second site, and web-2 stays as the first.
-      "": `for host in web-1 db-1; do on $host gcheck leave || [ $? = 3 ]; done
+      // These two schedules would lose their voters.
+      "": `for name in nightly weekly; do gcheck schedule remove $name; done
+        for host in web-1 db-1; do on $host gcheck leave || [ $? = 3 ]; done
         for host in web-1 db-1; do on $host 'rm -r /var/lib/gossipcheck; cat >operators' <operators; done
         tar -cC ~ .ssh/id_ed25519 .ssh/config .ssh/known_hosts | on db-1 tar -x`,
       "gcheck forget": `rm -r ~/.config/gossipcheck
