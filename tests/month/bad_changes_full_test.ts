@@ -13,6 +13,8 @@ import { bootCompany, MISSING, WAIT } from "./company.ts";
 
 const NEW_KEY =
   "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=shop";
+/** The role has a throwaway key as a plain file, which needs this flag whenever it changes. */
+const WITH_KEY = "-force";
 /**
  * Each edits the fleet's folder. A refused one never reaches the service. nginx has a secret file, so its
  * `words` are for `admin` alone, and in no page.
@@ -35,6 +37,7 @@ const CHANGES = [
     edit: `${NEW_KEY} -keyout files/judge.key -out /dev/null 2>/dev/null`,
     cause: /validate failed with exit 1/,
     words: /key values mismatch/,
+    flag: WITH_KEY,
     isRefused: true,
   },
   {
@@ -126,7 +129,7 @@ Deno.test(`a bad change takes nothing down, seed ${seed}${MISSING ? ` (needs ${M
     assert(passed, "the further steps build on this one");
   };
 
-  await step("bare hosts become a shop", () => company.open(["web-1", "web-2"]));
+  await step("bare hosts become a shop", () => company.open(["web-1", "web-2"], WITH_KEY));
   await step("a release reaches one server at a time", async () => {
     await lb.sh("echo '<h1>The new shop</h1>' >/fleet/site/index.html");
     await gcheck("apply fleet.yaml");
@@ -150,14 +153,14 @@ Deno.test(`a bad change takes nothing down, seed ${seed}${MISSING ? ` (needs ${M
   const [early, late] = [shuffle(STEPS.slice(0, 2)), shuffle([...STEPS.slice(2), undefined])];
   const changes = shuffle(CHANGES);
   await lb.sh("cp -a /fleet /good");
-  for (const [round, { name, edit, cause, words, isRefused }] of changes.entries()) {
+  for (const [round, { name, edit, cause, words, isRefused, flag = "" }] of changes.entries()) {
     const killAt = (isRefused ? early : late).pop();
     await step(`${name}, with a kill at ${killAt ?? "no step"}`, async () => {
       const [before, told] = [await eventually(readStates, WAIT), (await pages()).length];
       const news = async () => (await pages()).slice(told);
       await Promise.all(webs.map((web) => web.sh(`rm -f /killed; echo ${killAt} >/kill-at`)));
       await lb.sh(`cd /fleet; ${edit}; echo ${round + 1} >files/round`);
-      await gcheck("apply fleet.yaml");
+      await gcheck(`apply fleet.yaml ${flag}`);
       await eventually(async () => assertGreater((await news()).length, 0), WAIT);
       await eventually(async () => assertEquals(await readStates(), before), WAIT);
       const killed = await Promise.all(webs.map((web) => web.sh("ls /killed 2>/dev/null || :")));
@@ -181,7 +184,7 @@ Deno.test(`a bad change takes nothing down, seed ${seed}${MISSING ? ` (needs ${M
       }
 
       await lb.sh("cp -a /good/. /fleet; rm -f /fleet/site/indx.html");
-      await gcheck("apply fleet.yaml");
+      await gcheck(`apply fleet.yaml ${flag}`);
       await eventually(async () => assertMatch((await news()).at(-1), /RESOLVED/), WAIT);
     });
   }

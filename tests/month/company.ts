@@ -60,10 +60,10 @@ export async function bootCompany(webNames: readonly string[], shared: readonly 
     }, WAIT);
 
   /** Sets up the load balancer and these web servers, and lets the customer come. */
-  const open = async (names) => {
+  const open = async (names, ...flags) => {
     await install("lb-1 init -tags role=lb -http 127.0.0.1:3507");
     await Promise.all(names.map(addWebServer));
-    const { code, printed } = await deploy("-stage-delay=0s", "-batch-size=100%");
+    const { code, printed } = await deploy("-stage-delay=0s", "-batch-size=100%", ...flags);
     assertEquals(code, 0, printed);
     await balances(names.join(" "));
     await eventually(() => gcheck("status"), WAIT);
