@@ -178,7 +178,7 @@ function mayJoin({ graceMs }: AlertHistory, line: Timeline, { atMs }: Message): 
 }
 
 function* namesOnlyAffectedMembers(history: AlertHistory): Iterable<Finding> {
-  const { members, messages, graceMs, trace } = history;
+  const { receiver, members, messages, graceMs, trace } = history;
   for (const line of members.values()) {
     for (const { fromMs, untilMs } of line.spans((it) => it.is === "undecided" && it.isSilenced)) {
       if (fromMs + graceMs >= Math.min(untilMs, trace.endMs)) continue;
@@ -202,8 +202,15 @@ function* namesOnlyAffectedMembers(history: AlertHistory): Iterable<Finding> {
     if (nodes.length === 0) continue;
     const recent = nodes.flatMap((node) => listRecent(history, node, atMs));
     const before = listOpen(messages.slice(0, index)).at(-1);
+    // A receiver with `after` learns of an alert that was open during its whole wait.
+    const waited = before === undefined && receiver.afterMs
+      ? nodes.flatMap((it) =>
+        members.get(it)?.during(atMs - receiver.afterMs! - graceMs, atMs) ?? []
+      )
+      : [];
     // An old result keeps an alert critical, but does not make it so.
-    const findLevel = before?.level === 2 ? shownLevel : dueLevel;
+    const wasCritical = before?.level === 2 || waited.some((it) => dueLevel(it) === 2);
+    const findLevel = wasCritical ? shownLevel : dueLevel;
     if (level === 2 && !recent.some((it) => findLevel(it) === 2)) {
       yield { atMs, rule: "an alert is critical, although no member is" };
     }
