@@ -105,10 +105,8 @@ Deno.test(`a team changes its keys, and nothing stops${missing ? ` (needs ${miss
     await awaitMembers(web, 3);
     const join = "scripts/install-ssh.sh web-3 join web-1 -tags role=web -trusted-keys";
     const said = await must(PROJECT, `${join} ~/fleet/operators.old`);
-    assertMatch(
-      said,
-      /warning: secret db on web-3: lacks .*"gcheck secret send[^]*secret db sent again, version 1: on 1 of 1/,
-    );
+    assertMatch(said, /warning: secret db on web-3: lacks .*"gcheck secret send/);
+    assertMatch(said, /secret db sent again, version 1: on 1 of 1/);
     assertNotMatch(said, /trusted|accepted/);
     await assertRuns([web, down, late]);
     assertEquals(await Promise.all(members.map(listKeys)), Array(4).fill("ci"));
