@@ -251,8 +251,8 @@ function countWithEarlier(
     if (!message.isAccepted) return record.delivery === "waiting";
     return record.serial === undefined && isOwed(record.delivery);
   };
-  // A message in the past tense has the end of its members.
-  const added = reported.filter((each) => each.state !== "closed" && isNew(each));
+  // Members in the past tense count too, since the end of the alert may name them.
+  const added = reported.filter(isNew);
   const before = hasBegun ? countReported(message) : 0;
   return added.reduce((sum, { record }) => sum + countMembers(record), before);
 }
