@@ -117,6 +117,8 @@ interface CheckState {
   readonly improvedMs?: number | undefined;
   /** The start of its last run. */
   readonly runMs: number;
+  /** Whether its last run has found lines of a log under a hold. */
+  readonly hasHeldLines: boolean;
   /** Whether its repair has run since it reached a repair limit, or may run after its back-off. */
   isRepaired: boolean;
   /** Set from the end of a repair until its result is published, which waits for a run that is under way. */
@@ -295,10 +297,11 @@ export class Truth {
     const { alertAfter, isPaused, alertWhen, failWhen } = this.#schedules.get(scheduleOf(check))!;
     const state = member.checks.get(check);
     if (state === undefined) return UNDECIDED;
-    const isShown = member.state !== "left" && !isPaused && !this.#isHeld(node, check);
-    const unknown: Verdict = isShown
-      ? { is: "undecided", lastKnown: findLevel(state, alertAfter) }
-      : UNDECIDED;
+    // Lines that have matched under a hold are a warning after it, also if their member is shut down by then.
+    const leftLevel = state.hasHeldLines && receiver.level === 1 ? 1 : undefined;
+    const lastKnown = member.state === "left" ? leftLevel : findLevel(state, alertAfter);
+    const isShown = lastKnown !== undefined && !isPaused && !this.#isHeld(node, check);
+    const unknown: Verdict = isShown ? { is: "undecided", lastKnown } : UNDECIDED;
     if (!member.current.has(scheduleOf(check))) {
       const { staysOpen } = this.#count(check, receiver.level as 1 | 2, true);
       return staysOpen || (!alertWhen && !failWhen) ? unknown : { ...unknown, mayEnd: true };
@@ -485,6 +488,8 @@ export class Truth {
         firstPassMs: last.level === 0 && before?.last.level ? run.startMs : undefined,
         improvedMs: last.level < 2 && (before?.last.level ?? 2) === 2 ? run.startMs : undefined,
         runMs: run.startMs,
+        hasHeldLines: last.level > 0 && isLog(this.#story, `check ${check}`) &&
+          this.#isHeld(node, check),
         series,
         content,
         isRepaired: last.held === "back_off" || (isRepaired && last.held !== "max_repairs"),
