@@ -58,7 +58,7 @@ for path, text in json.load(open("/files.json")).items():
         "/manual/all.json",
         JSON.stringify({ schedules: Object.fromEntries(schedules) }),
       );
-      await host.sh("gcheck apply /manual/all.json >&2");
+      await host.sh("gcheck apply /manual/all.json -force >&2");
       await assertSilentUpgrade([host], "/manual/all.json");
     }));
     for (const end of ends) if (end.status === "rejected") throw end.reason;
