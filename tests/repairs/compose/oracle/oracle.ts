@@ -4,7 +4,7 @@
  * - No container has stopped that the plan has not named.
  * - `docker compose up -d` then changes nothing.
  * - Each hook and each one-shot service has run as often as with Compose alone, and not at all if Compose reads the
- *   same project from both files.
+ *   same project from both files, and can compute the hash of each service.
  *
  * `COMPOSE_SEEDS=7,20-30` selects other pairs, and `COMPOSE_PLUGIN` the program of another Compose.
  * @module
@@ -89,7 +89,12 @@ async function judge(project: TestProject, { before, after }, seen): Promise<voi
   const first = await readConfig();
   await project.write(withRenamesNoticed(before, after));
   // Compose alone repeats the one-shot services at each `up`, even of the same project.
-  if (await readConfig() === first) return assertEquals([...runs], [], "nothing has changed");
+  const isSame = await readConfig() === first;
+  // Without a hash, nothing shows from which files a container of Compose alone comes.
+  const lacksHash = Object.values(after.services).some((it) => it.use_api_socket || it.label_file);
+  if (isSame && (!lacksHash || runs.size === 0)) {
+    return assertEquals([...runs], [], "nothing has changed");
+  }
   await project.compose(`${UP} --remove-orphans`);
   await awaitEnds(project);
   const alone = await countRuns(project);
