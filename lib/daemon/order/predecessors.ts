@@ -83,8 +83,7 @@ export class Predecessors {
     this.#highestRank = rank;
     this.#earlierRank ??= rank - 1;
     const ownUnderway = own.list();
-    const oldest = ownUnderway.reduce((least, batch) => Math.min(least, batch.rank), Infinity);
-    const endedRank = Math.max(own.endedRank, this.#earlierRank, Math.min(oldest - 1, rank));
+    const endedRank = Math.max(own.endedRank, this.#earlierRank);
     const underway = [
       ...ownUnderway.filter((batch) => batch.rank <= endedRank),
       ...listKnownUnderway().filter(({ origin }) => origin.name !== self),

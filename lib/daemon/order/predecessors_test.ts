@@ -51,6 +51,13 @@ Deno.test("a batch states which own and other batches are underway", () => {
   assertEquals([endedRank, underway], [short.precedence!.rank, [long.id, testId(9)]]);
 });
 
+Deno.test("a batch does not state the end of one that has a rank, and is not durable yet", () => {
+  const { predecessors, issue, end } = bench();
+  end(issue(1));
+  const { rank } = predecessors.next();
+  assertEquals(predecessors.next().endedRank < rank, true);
+});
+
 Deno.test("a batch stays ended if a member returns, and its origin knows what it overlapped", () => {
   const { own, awaited, issue, end } = bench();
   const first = issue(1);
