@@ -93,6 +93,8 @@ export interface Notice {
   readonly isExpired?: boolean;
   /** Single names. A recovery without any is that of all members. */
   readonly nodes: readonly string[];
+  /** Those of them that it names in the past tense. Absent if the receiver cannot know. */
+  readonly past?: readonly string[];
 }
 
 /** One start of an action, by the action's own log. */

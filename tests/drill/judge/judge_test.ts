@@ -229,6 +229,20 @@ Deno.test("the judge allows a sender to report only the members that it cannot r
   }
 });
 
+Deno.test("the judge lets a sender tell the other side's view only in the past tense", () => {
+  const judgeTold = (past, side) =>
+    verdict({
+      outages: [{ node: "a", kind: "cut", side, fromMs: 5, untilMs: 15 }],
+      notices: [
+        notice(20, "firing", ["b"], { kind: "member_failed", about: "", sender: "b", past }),
+      ],
+    }).map((text) => text.split(":")[0]);
+  assertEquals(
+    [judgeTold(["b"], ["c"]), judgeTold([], ["c"]), judgeTold(["b"], undefined)],
+    [["1 partition"], ["untrue"], ["untrue"]],
+  );
+});
+
 Deno.test("the judge excuses no alert about other members by lost large packets", () => {
   const notices = [notice(20, "firing", ["b"], { kind: "member_failed", about: "", sender: "c" })];
   assertEquals(verdict({ outages: [{ node: "a", kind: "narrow", fromMs: 5 }], notices }), [

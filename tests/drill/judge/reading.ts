@@ -20,6 +20,7 @@ export function noticesOf({ receiver, sender, alerts }: Notification, atMs: numb
     state,
     isEnded: ended !== undefined,
     namesFlapping: flapping === true,
+    past: past.flatMap(({ nodes }) => nodes.flatMap(expandRanges)),
     nodes: state === "resolved"
       ? node ? [node] : []
       : [...new Set([...reasons, ...past].flatMap(({ nodes }) => nodes.flatMap(expandRanges)))],

@@ -125,7 +125,12 @@ function whyUnreached(node: string, claim: Claim): Allowance | undefined {
   const wasApart = truth.separations(node, sender).some((each) =>
     each.node !== sender && hasHealed(each)
   );
-  return wasApart ? "partition" : undefined;
+  // After a partition, a sender gets what the other side has not delivered, and tells it as over.
+  const isInherited = claim.notice.past?.includes(node) &&
+    truth.separations(node).some((each) =>
+      each.side?.length && !each.isIsolated && hasHealed(each)
+    );
+  return wasApart || isInherited ? "partition" : undefined;
 }
 
 /** Whether the sender of a notice was lately cut off from a member. */
