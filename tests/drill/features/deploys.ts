@@ -28,7 +28,8 @@ export function deploys(lab: Lab): Feature {
     });
     return signed(lab, "deploy", role, "-nodes=*", "-every=10s", "-batch-size=1,100%");
   };
-  const deploy = async () => void await lab.running[0]!.gcheck(command(wanted), [0, 3]);
+  const deploy = async (...flags: string[]) =>
+    void await lab.running[0]!.gcheck([...command(wanted), ...flags], [0, 3]);
   return {
     async start() {
       // The judge knows neither the repairs of a deployment nor its warning.
@@ -50,7 +51,8 @@ export function deploys(lab: Lab): Feature {
     },
     fix() {
       wanted = "good 2";
-      return deploy();
+      // Other features have broken checks for good during the first bad release, which the deploy must suspect.
+      return deploy("-judge-all=false");
     },
     lacks() {
       const isReachable = ({ name }: Member) =>
