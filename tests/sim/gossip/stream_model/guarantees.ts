@@ -280,7 +280,9 @@ function isLostToFullDisk(timeline: Timeline, batch: Sent, member: string): bool
     if (needsLock(batch) || batch.kind === "tags") {
       return findAllowedMs(timeline, batch, { member, startMs }) + timeline.startMs > fullFromMs;
     }
-    return arrivalMs >= fullFromMs &&
+    // A command that gets its turn and then finds no slot must record a new wait.
+    const lacksSlot = countRunning(timeline, member, startMs - 200) >= SLOTS;
+    return (arrivalMs >= fullFromMs || (lacksSlot && !batch.passed.has(member))) &&
       findAllowedMs(timeline, batch, { member, startMs }) >= startMs;
   });
 }
