@@ -97,6 +97,8 @@ Deno.test(
       await until(() => cluster.names.filter((name) => !killed.has(name)).every(hasCopy("relay")));
       await cluster.restart(cluster.nodes.indexOf(relay), { join: [cluster.origin.address] });
       await ended;
+      // The next step must not count the pieces that the relay still fetches.
+      await until(() => hasCopy("relay")(relay.name));
     });
 
     await t.step("the origin is killed when one member has all pieces", async () => {
