@@ -20,11 +20,14 @@ export function noticesOf({ receiver, sender, alerts }: Notification, atMs: numb
     state,
     isEnded: ended !== undefined,
     namesFlapping: flapping === true,
-    past: past.flatMap(({ nodes }) => nodes.flatMap(expandRanges)),
-    nodes: state === "resolved"
-      ? node ? [node] : []
-      : [...new Set([...reasons, ...past].flatMap(({ nodes }) => nodes.flatMap(expandRanges)))],
+    past: listNamed(past),
+    nodes: state === "resolved" ? node ? [node] : [] : listNamed([...reasons, ...past]),
   }));
+}
+
+/** The members of some reasons, each once. */
+function listNamed(reasons: readonly { readonly nodes: readonly string[] }[]): string[] {
+  return [...new Set(reasons.flatMap(({ nodes }) => nodes.flatMap(expandRanges)))];
 }
 
 /** What the document of `gcheck status` says. */
